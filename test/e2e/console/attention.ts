@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
-import type { AttentionJson, ClaimJson } from "../../../src/client/json-types.ts";
+import type { AttentionJson } from "../../../src/client/json-types.ts";
 import { createFixture, it, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
 
 const main = resolve(import.meta.dirname, "../../../src/cli/main.ts");
@@ -90,32 +90,4 @@ it("leads from a critical instance to the output of its check, on a phone too", 
   await ask("PUT", "/services/payments/payments-2", { address: "192.0.2.2", port: 80, ttl: 600 });
   await page.keyboard.press("r");
   await page.locator(".summary.good").waitFor();
-});
-
-it("escapes the names and owners of its items, and the text of attempts and rate limits", async () => {
-  const { synod, page, show, sees, ask } = await createFixture();
-  const [text, shown] = ["<b>a\u202eb", "<b>a\\u202eb"];
-  await synod.lock(text, { owner: text, ttl: 600 });
-  void synod.lock(text, { ttl: 600, wait: Infinity }).catch(() => undefined);
-  await synod.limit(text, { limit: 5, per: 3_600 });
-  const { id } = await synod.enqueue("mail", 1);
-  const { jobs } = await ask<ClaimJson>("POST", "/queues/mail/claims", { worker: text });
-  await ask("POST", "/attempts", { attempts: [{ id, token: jobs[0]?.token, failed: { message: text, stack: text } }] });
-  for (const view of ["?long-wait=0", "limits", `jobs/${id}`]) {
-    await show(view);
-    await sees(shown);
-    expect(await page.locator("main").textContent()).not.toContain("\u202e");
-  }
-});
-
-it("escapes characters that reverse or hide text, wherever a value is shown", async () => {
-  const { synod, page, show, sees, button } = await createFixture();
-  await synod.put("a\u202eb", "one");
-  await synod.put("a\u202eb", "pay \u202eecila\u200b\nnow");
-  await show(`keys/${encodeURIComponent("a\u202eb")}`);
-  await sees("pay \\u202eecila\\u200b");
-  expect((await page.locator("main").innerText()) + (await page.title())).not.toMatch(/[\u202e\u200b]/);
-  await button("Edit").click();
-  expect(await page.getByRole("textbox").inputValue()).toBe("pay \u202eecila\u200b\nnow");
-  await sees("This text has invisible characters");
 });

@@ -6,9 +6,11 @@ import { chromium, type Browser } from "playwright-core";
 const names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 const folders = (process.env["PATH"] ?? "").split(delimiter);
 
-export const chromiumPath: string | undefined =
+const find = (programs: readonly string[]): string | undefined =>
   process.env["SYNOD_CHROMIUM"] ??
-  names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
+  programs.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
+
+export const chromiumPath: string | undefined = find(names);
 
 export const noChromium = `none of ${names.join(", ")} is on PATH: install one, or set SYNOD_CHROMIUM to its program`;
 
@@ -29,16 +31,28 @@ const disabledFeatures = [
   // Each window would start renderers for its address bar and in reserve, which costs 0.6 s of processor time.
   ...["InitialWebUI", "PreloadTopChromeWebUI", "SpareRendererForSitePerProcess"],
   ...["WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup", "WebUIOmniboxPopup"],
+  // Each load of a page would build a new frame and a new compositor.
+  "RenderDocument",
 ];
 
 /** @param keepsPages turns on the cache from which the back button restores a page. Playwright turns it off. */
-export async function startChromium(keepsPages = false): Promise<Browser> {
-  if (chromiumPath === undefined) throw new Error(noChromium);
+export const startChromium = async (keepsPages = false): Promise<Browser> =>
+  launch(chromiumPath, keepsPages ? ["--disable-back-forward-cache"] : []);
+
+/**
+ * Starts Chromium's headless shell if it is installed, and otherwise Chromium. The shell builds no window, so a page
+ * costs half of the processor time. It has no cache for the back button.
+ */
+export const startHeadlessShell = async (): Promise<Browser> => launch(find(["chromium-headless-shell", ...names]), []);
+
+async function launch(executablePath: string | undefined, ignoreDefaultArgs: string[]): Promise<Browser> {
+  if (executablePath === undefined) throw new Error(noChromium);
   return chromium.launch({
-    executablePath: chromiumPath,
-    ignoreDefaultArgs: keepsPages ? ["--disable-back-forward-cache"] : [],
+    executablePath,
+    ignoreDefaultArgs,
     args: [
       "--disable-gpu",
+      "--disable-software-rasterizer",
       "--disable-quic",
       "--no-first-run",
       "--disable-background-networking",

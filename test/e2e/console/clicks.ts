@@ -1,4 +1,4 @@
-/** One click does one thing. `every-write.test.ts` repeats the main cases for every button. */
+/** One click does one thing. `every-write.slow.test.ts` repeats the main cases for every button. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

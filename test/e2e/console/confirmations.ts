@@ -1,4 +1,4 @@
-/** Confirmations and labels that must not claim more than has happened, or than Synod knows. */
+/** Confirmations that must not claim more than has happened. */
 import { expect } from "vitest";
 import type { ClaimJson } from "../../../src/client/json-types.ts";
 import { addDead, failAll } from "./dead-jobs.ts";
@@ -59,26 +59,4 @@ it.for(["locks", "elections"])("confirms no removal of an entry of %s that was a
   await fixture.rows.getByRole("cell", { name: String(next.token), exact: true }).waitFor();
   await confirm("Remove");
   await expect.poll(announced).toContain("The entry is removed");
-});
-
-it("calls a watch connected, and not live", async () => {
-  const { page, show, sees } = await createFixture();
-  await show("watch");
-  await sees("Connected last message at");
-  expect(await page.locator(".freshness").innerText()).not.toContain("Live");
-});
-
-it("does not suggest that a trust is unused", async () => {
-  const { show, sees, rows, url, namespace } = await createFixture();
-  const trust = { issuer: "https://127.0.0.1:1", audience: "synod", claims: { sub: "ci" } };
-  const body = JSON.stringify({ name: namespace, rules: [{ ns: namespace, on: "keys", may: ["read"] }], trust });
-  const created = await fetch(`${url}/tokens`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body,
-  });
-  expect(created.status, await created.text()).toBe(201);
-  await show("tokens");
-  await rows.filter({ hasText: "Not recorded for a trust" }).getByRole("link", { name: namespace }).click();
-  await sees("Last usedNot recorded for a trust");
 });

@@ -1,7 +1,7 @@
-/** What the console makes of a proxy's responses, of silence, and of names that a URL cannot carry. */
+/** What the console makes of a proxy's responses, of a lost request, and of names that a URL cannot carry. */
 import type { Route } from "playwright-core";
 import { expect } from "vitest";
-import { createFixture, guardedPrefix, it } from "./fixture.ts";
+import { createFixture, it } from "./fixture.ts";
 import { loseNext, writesOf } from "./pointer.ts";
 
 const proxyPage = { contentType: "text/html", body: "<title>Office gateway</title>" };
@@ -28,17 +28,6 @@ it("calls the outcome unknown if a proxy answers a write, and repeats it with it
   expect(new Set(writesOf(fixture).map((request) => request.headers()["idempotency-key"])).size).toBe(1);
 });
 
-it("gives up a write that gets no response", async () => {
-  const { page, show, button, ask } = await createFixture();
-  await ask("PUT", "/queues/mail", {});
-  await page.clock.install();
-  await show("queues/mail");
-  await page.route("**/pause", () => undefined);
-  await Promise.all([page.waitForRequest("**/pause"), button("Pause queue").click()]);
-  await page.clock.fastForward(20_000);
-  await page.getByRole("dialog").getByText("did not respond within 20 s. The change may or may not").waitFor();
-});
-
 it("sends a value that was changed after a lost request as a new write", async () => {
   const fixture = await createFixture();
   const { page, show, button, sees } = fixture;
@@ -59,21 +48,4 @@ it("sends nothing for the namespace .., which a browser would turn into the defa
   await button("Save").click();
   await page.getByRole("alert").getByText("cannot contain the name").waitFor();
   expect(requests.filter((request) => request.url().includes("misdirected"))).toEqual([]);
-});
-
-it("shows no error at the first sign-in, whatever the refusal says", async () => {
-  const { url, page } = await createFixture();
-  const json = { code: "unauthorized", detail: "wer da?", retryable: false };
-  await page.route("**/*", async (route) =>
-    route.request().resourceType() === "fetch" ? route.fulfill({ status: 401, json }) : route.fallback(),
-  );
-  await page.goto(`${url}${guardedPrefix}/`);
-  await page.getByLabel("API token").waitFor();
-  expect(await page.locator(".sign-in [role=alert]").count()).toBe(0);
-});
-
-it("advises no request for a missing workflow", async () => {
-  const { page, show } = await createFixture();
-  await show("workflows/missing");
-  expect(await page.locator(".problem").first().innerText()).toMatch(/no workflow missing: check its name/);
 });

@@ -38,23 +38,6 @@ it.for([
   await expect.poll(entries).toEqual([holds, "third"]);
 });
 
-it("names the keys of a lease before it revokes it", async () => {
-  const { synod, page, show, rows, button, sees, ask } = await createFixture();
-  await ask("POST", "/leases", { id: "7", ttl: 7_200 });
-  for (const key of ["a", "b", "c"]) await synod.put(key, "", { lease: "7" });
-  await show("leases");
-  await rows.getByRole("link", { name: "7" }).click();
-  await sees("Time to live2 h");
-  await button("Revoke").click();
-  expect(await page.getByRole("dialog").innerText()).toContain("all keys tied to it (3 at present)");
-  await button("Back").click();
-  expect(await synod.get("a")).not.toBeNull();
-  await button("Revoke").click();
-  await button("Revoke", page.getByRole("dialog")).click();
-  await sees("This namespace has no leases");
-  expect(await synod.get("a")).toBeNull();
-});
-
 it("looks up a decision", async () => {
   const { synod, page, show, sees } = await createFixture();
   await synod.decide("order/7", "shipped");

@@ -1,4 +1,4 @@
-/** Makes dead jobs for the tests of the console. */
+/** Finishes jobs, and makes dead jobs, for the tests of the console. */
 import type { ClaimJson } from "../../../src/client/json-types.ts";
 import type { Fixture } from "./fixture.ts";
 
@@ -26,4 +26,11 @@ export async function addDead(
   const jobs = Array.from({ length: count }, (_, data) => ({ data }));
   await fixture.ask("POST", `/queues/${queue}/jobs`, { jobs });
   await failAll(fixture, queue, messageOf);
+}
+
+/** Claims the next job of a queue, and reports on it. */
+export async function finish({ ask }: Fixture, queue: string, report: object): Promise<string> {
+  const { id = "", token } = (await ask<ClaimJson>("POST", `/queues/${queue}/claims`, { wait: 30 })).jobs[0] ?? {};
+  await ask("POST", "/attempts", { attempts: [{ id, token, ...report }] });
+  return id;
 }

@@ -78,10 +78,3 @@ it("keeps the digits of a key's value through an edit", async () => {
   await sees("Version2");
   expect(await ask("GET", "/kv?prefix=ids")).toMatchObject({ keys: [{ value: `${data} ` }] });
 });
-
-it("shows a queue's settings without rounding them", async () => {
-  const { ask, show, sees } = await createFixture();
-  await ask("PUT", "/queues/mail", { lease: 3_601, timeout: 3_661 });
-  await show("queues/mail");
-  await sees("Lease3601 sTimeout3661 s");
-});

@@ -2,8 +2,8 @@
 import { expect } from "vitest";
 import { startChromium } from "./chromium.ts";
 import { createFixture, guardedPrefix, it, rootToken, undoAfterTest } from "./fixture.ts";
-import { expectSignedOut, named, openTab } from "./sign-out.ts";
 import { guardOrigin, signIn, tokenFor } from "./signing-in.ts";
+import { expectSignedOut, named, openTab } from "./tabs.ts";
 
 it("shows no earlier page for a wrong token, and none of its data for a weaker one", async () => {
   const fixture = await createFixture();

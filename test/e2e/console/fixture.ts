@@ -7,7 +7,8 @@ import type { Browser, BrowserContext, BrowserContextOptions, Locator, Page, Req
 import { afterAll, afterEach, beforeAll, expect, it as anyTest } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import { startSingle, type Single } from "../../../src/launcher/single.ts";
-import { chromiumPath, noChromium, startChromium } from "./chromium.ts";
+import { chromiumPath, noChromium, startHeadlessShell } from "./chromium.ts";
+import { emptyPage, openPage, resetPage } from "./pages.ts";
 import { isMissing } from "../../support/missing.ts";
 
 export const it = anyTest.skipIf(isMissing(chromiumPath === undefined ? noChromium : null));
@@ -22,13 +23,21 @@ export { Acceptor, Checker, Clock, Replica } from ${packaged};
 let guarded;
 export default {
   fetch(request, env, ctx) {
+    if (request.url.endsWith("${emptyPage.path}")) return new Response(...${JSON.stringify(emptyPage.response)});
     guarded ??= { ...env, SYNOD_OPEN: "false", SYNOD_TOKEN: "${rootToken}" };
     if (request.headers.has("x-guarded")) return synod.fetch(request, guarded, ctx);
     return under("${guardedPrefix}", request, guarded, ctx) ?? synod.fetch(request, env, ctx);
   },
 };`;
 
-let shared: { readonly browser: Browser; readonly server: Single } | undefined;
+interface Shared {
+  readonly browser: Browser;
+  readonly server: Single;
+  /** Empty pages that earlier tests have used. */
+  readonly idlePages: Page[];
+}
+
+let shared: Shared | undefined;
 const atEnd: (() => unknown)[] = [];
 const afterTest: (() => unknown)[] = [];
 const faults: string[] = [];
@@ -42,9 +51,9 @@ async function startShared(): Promise<void> {
   writeFileSync(entry, worker);
   const server = await startSingle({ dataDir: join(directory, "data"), port: 0, entry });
   atEnd.push(server.stop);
-  const browser = await startChromium();
+  const browser = await startHeadlessShell();
   atEnd.push(async () => browser.close());
-  shared = { browser, server };
+  shared = { browser, server, idlePages: [] };
 }
 
 /** Each test file must call this. Files can share a worker, and this module is then loaded only for the first one. */
@@ -83,31 +92,22 @@ export interface Fixture {
   readonly rows: Locator;
 }
 
-/** With late responses, a test that does not wait for the page fails on every machine, not only on a busy one. */
-const delayMs = Number(process.env["SYNOD_CONSOLE_DELAY_MS"] ?? 0);
+const noteViolation = (directive: string): void => void faults.push(directive);
 
-function delayResponses(ms: number): void {
-  const send = window.fetch.bind(window);
-  // A test may install another clock later.
-  const after = window.setTimeout.bind(window);
-  window.fetch = async (...request) => {
-    const response = await send(...request);
-    await new Promise((resolve) => after(resolve, ms));
-    return response;
-  };
+async function ownPage(browser: Browser, options: BrowserContextOptions): Promise<Page> {
+  const page = await openPage(browser, options, noteViolation);
+  afterTest.push(async () => page.context().close());
+  return page;
 }
 
-/**
- * Gives each click a time that does not depend on the machine's speed. Clicks are a second apart, so that two at one
- * place are no double click. `doubleClick` sets a shorter gap.
- */
-function spaceClicks(): void {
-  let time = 0;
-  const space = (event: MouseEvent): void => {
-    time += Number(document.documentElement.dataset["clickGap"] ?? 1_000);
-    Object.defineProperty(event, "timeStamp", { value: time });
-  };
-  addEventListener("click", space, { capture: true });
+/** Uses the page of an earlier test again, because a new one costs about a second of processor time. */
+async function borrowPage({ browser, server, idlePages }: Shared): Promise<Page> {
+  const page = idlePages.pop() ?? (await openPage(browser, {}, noteViolation));
+  afterTest.push(async () => {
+    if (await resetPage(page, server.url)) idlePages.push(page);
+    else await page.context().close();
+  });
+  return page;
 }
 
 /** A test fails if its page throws, or violates the content security policy. */
@@ -119,28 +119,15 @@ export async function createFixture(
   if (shared === undefined) throw new Error("the browser has not started: the test file must call useBrowser");
   const [url, namespace] = [server ?? shared.server.url, `console-${(count += 1)}`];
   const synod = new Synod(url, { namespace, timeout: 120 });
-  const context = await (browser ?? shared.browser).newContext({
-    viewport: { width: 1400, height: 900 },
-    timezoneId: "UTC",
-    ...options,
-  });
-  afterTest.push(
-    async () => synod.close(),
-    async () => context.close(),
-  );
-  context.setDefaultTimeout(Number(process.env["SYNOD_CONSOLE_TIMEOUT_MS"] ?? 120_000));
+  afterTest.push(async () => synod.close());
+  const isPlain = Object.keys(options).length === 0 && server === undefined && browser === undefined;
+  const page = isPlain ? await borrowPage(shared) : await ownPage(browser ?? shared.browser, options);
+  const context = page.context();
   const requests: Request[] = [];
   context.on("request", (request) => {
     if (request.resourceType() === "fetch") requests.push(request);
   });
   context.on("weberror", (error) => void faults.push(String(error.error().stack)));
-  await context.exposeFunction("reportViolation", (text: string) => faults.push(text));
-  await context.addInitScript(
-    `addEventListener("securitypolicyviolation", (e) => reportViolation(e.violatedDirective))`,
-  );
-  await context.addInitScript(spaceClicks);
-  if (delayMs > 0) await context.addInitScript(delayResponses, delayMs);
-  const page = await context.newPage();
   const button: Fixture["button"] = (name, within) => (within ?? page).getByRole("button", { name, exact: true });
   return {
     ...{ url, namespace, synod, context, page, requests, button },

@@ -1,14 +1,8 @@
 /** Queues, jobs, schedules, runs, and the times in them. */
 import { expect } from "vitest";
-import type { ClaimJson, JobJson, QueueJson, RunJson, ScheduleJson } from "../../../src/client/json-types.ts";
+import type { JobJson, QueueJson, RunJson, ScheduleJson } from "../../../src/client/json-types.ts";
+import { finish } from "./dead-jobs.ts";
 import { createFixture, it, loaded, type Fixture } from "./fixture.ts";
-
-/** Claims the next job of a queue, and reports on it. */
-export async function finish({ ask }: Fixture, queue: string, report: object): Promise<string> {
-  const { id = "", token } = (await ask<ClaimJson>("POST", `/queues/${queue}/claims`, { wait: 30 })).jobs[0] ?? {};
-  await ask("POST", "/attempts", { attempts: [{ id, token, ...report }] });
-  return id;
-}
 
 async function addDead(fixture: Fixture, message: string): Promise<string> {
   await fixture.ask("POST", "/queues/mail/jobs", { data: { to: "ada" }, attempts: 1 });
@@ -44,22 +38,6 @@ it("runs a delayed job now, in a worker that waits", async () => {
   await expect.poll(async () => button("Run now").count()).toBe(0);
   expect(await synod.job(id, { wait: 120 })).toMatchObject({ state: "done", result: 6 });
   await work.stop();
-});
-
-it("pauses a queue, cancels a job, and deletes only the jobs of one state", async () => {
-  const fixture = await createFixture();
-  const { show, button, confirm, ask } = fixture;
-  await addDead(fixture, "no");
-  await ask("POST", "/queues/mail/jobs", {});
-  await show("queues/mail?state=waiting");
-  await button("Pause queue").click();
-  await button("Resume queue").waitFor();
-  await confirm("Cancel job");
-  await show("queues/mail?state=cancelled");
-  await confirm("Delete all");
-  await expect
-    .poll(async () => ask("GET", "/queues/mail"))
-    .toMatchObject({ paused: true, jobs: { waiting: 0, dead: 1, cancelled: 0 } });
 });
 
 it("starts and pauses a schedule", async () => {

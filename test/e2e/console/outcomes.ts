@@ -1,4 +1,4 @@
-/** A write's outcome stays true and visible, wherever the user goes. `every-write.test.ts` covers each button. */
+/** A write's outcome stays true and visible, wherever the user goes. `every-write.slow.test.ts` covers each button. */
 import { expect } from "vitest";
 import { announcements, createFixture, it, violationsOf } from "./fixture.ts";
 import { holdNext, loseNext } from "./pointer.ts";

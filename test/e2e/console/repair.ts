@@ -1,8 +1,8 @@
 /** Repairing a run: finding the failed item, retrying from a step, and sending an event with data. */
 import { expect } from "vitest";
 import type { AttentionJson, RunJson } from "../../../src/client/json-types.ts";
+import { finish } from "./dead-jobs.ts";
 import { createFixture, it, undoAfterTest, violationsOf, type Fixture } from "./fixture.ts";
-import { finish } from "./jobs.ts";
 
 async function startRun({ ask }: Fixture, steps: object, input: unknown = null): Promise<string> {
   await ask("PUT", "/workflows/w", { steps });

@@ -81,3 +81,14 @@ it("stays green while it polls slowly or awaits a decision, and not after its po
   await page.mouse.move(5, 5);
   await sees(/Live.*Nothing needs attention/s);
 });
+
+it("gives up a write that gets no response", async () => {
+  const { page, show, button, ask } = await createFixture();
+  await ask("PUT", "/queues/mail", {});
+  await page.clock.install();
+  await show("queues/mail");
+  await page.route("**/pause", () => undefined);
+  await Promise.all([page.waitForRequest("**/pause"), button("Pause queue").click()]);
+  await page.clock.fastForward(20_000);
+  await page.getByRole("dialog").getByText("did not respond within 20 s. The change may or may not").waitFor();
+});

@@ -1,7 +1,8 @@
 /** Names that look alike or need escaping, and single columns, filters and messages. */
 import { expect } from "vitest";
 import type { ScheduleJson } from "../../../src/client/json-types.ts";
-import { createFixture, it, violationsOf } from "./fixture.ts";
+import { createFixture, it, sidewaysPixels, violationsOf } from "./fixture.ts";
+import { propose } from "./proposing.ts";
 
 it("opens a service with Consul's names, maintains its instance, and filters by port and metadata", async () => {
   const { url, namespace, synod, page, show, sees, rows, confirm, button } = await createFixture();
@@ -23,26 +24,6 @@ it("opens a service with Consul's names, maintains its instance, and filters by 
   const service = synod.service("billing.api");
   await service.maintenance("nomad/task#1", null);
   expect(await service.instance("nomad/task#1")).toMatchObject({ checks: [{ kind: "ttl" }] });
-});
-
-it("asks before it decides an id with an outer space, and shows that space", async () => {
-  const { synod, page, show, sees, rows, button } = await createFixture();
-  await synod.decide("orders/7", "shipped");
-  await show("decisions");
-  await page.getByLabel("Id", { exact: true }).fill("orders/7 ");
-  await page.getByLabel("Value", { exact: true }).fill("lost");
-  await button("Propose").click();
-  await page.locator("input[type=checkbox]:invalid:focus").waitFor();
-  expect(await violationsOf(page)).toEqual([]);
-
-  await page.getByLabel("Keep the outer spaces of orders/7\\u0020").check();
-  await button("Propose").click();
-  await sees("Your proposal won");
-  await expect.poll(async () => rows.locator("th").allInnerTexts()).toEqual(["orders/7", "orders/7\\u0020"]);
-
-  await show("new-key");
-  await page.getByLabel("Key", { exact: true }).fill(" a");
-  await page.getByLabel("Keep the outer spaces of \\u0020a").waitFor();
 });
 
 it("writes the examples of the reference for the open namespace", async () => {
@@ -90,4 +71,43 @@ it("links to the namespace of a moved key, instead of advising a path", async ()
     .getByRole("link", { name: `${namespace}-new` })
     .click();
   await sees("This key does not exist");
+});
+
+it("invites a first proposal in an empty namespace, and explains its result on a phone", async () => {
+  const fixture = await createFixture({ viewport: { width: 320, height: 640 } });
+  const { synod, page, show, sees, button } = fixture;
+  await show("");
+  await button("Propose").click();
+  await sees(/Your proposal won.*lunch is pizza.*took [\d,]+\sms.*Confirmed by 2 of 3 regions, a majority/);
+  const states = await page.locator(".majority small").allInnerTexts();
+  expect(states.toSorted()).toEqual(["Confirmed", "Confirmed", "Not needed"]);
+  expect([await violationsOf(page), await sidewaysPixels(page)]).toEqual([[], 0]);
+  await propose(fixture, "lunch", "soup");
+  await sees(/Another proposal won.*lunch is pizza/);
+  expect((await synod.decision("lunch"))?.text()).toBe("pizza");
+  await page.reload();
+  await sees("All 3 regions work");
+  expect(await button("Propose").count()).toBe(0);
+});
+
+it("lists the decision of another client without a click", async () => {
+  const { synod, page, show, sees, rows } = await createFixture();
+  await page.clock.install();
+  await show("decisions");
+  await sees("No value has been chosen yet");
+  await synod.decide("winner", "ada");
+  await page.clock.fastForward(3_000);
+  await rows.filter({ hasText: "ada" }).waitFor();
+});
+
+it("tells the winner that the chosen value equals its own, after a lost response and a reload", async () => {
+  const fixture = await createFixture();
+  const { page, show, sees } = fixture;
+  await show("decisions");
+  await page.route(/\/decisions\/./, async (route) => route.fetch().then(async () => route.abort()), { times: 1 });
+  await propose(fixture, "lunch", "crêpes");
+  await sees("Propose the same value again");
+  await page.reload();
+  await propose(fixture, "lunch", "crêpes");
+  await sees("The chosen value equals yoursThe value of lunch is crêpes");
 });

@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { createFixture, it, rootToken, setHidden, sidewaysPixels, undoAfterTest, violationsOf } from "./fixture.ts";
-import { propose } from "./proposals.ts";
+import { propose } from "./proposing.ts";
 import { signIn } from "./signing-in.ts";
 
 it("decides while one region hangs, fails while two hang, and catches up", { timeout: 600_000 }, async () => {

@@ -1,0 +1,25 @@
+/** What the views of the console show. */
+import "./overview.ts";
+import "./attention.ts";
+import "./old-trouble.ts";
+import "./long-lists.ts";
+import "./sick-first.ts";
+import "./key-views.ts";
+import "./counters.ts";
+import "./small-views.ts";
+import "./server-figures.ts";
+import "./jobs.ts";
+import "./repair.ts";
+import "./attempts.ts";
+import "./waiting.ts";
+import "./coordination.ts";
+import "./rate-limits.ts";
+import "./token-views.ts";
+import "./labels.ts";
+import "./details.ts";
+import "./places.ts";
+import "./outdated-dialogs.ts";
+import "./every-view.ts";
+import { useBrowser } from "./fixture.ts";
+
+useBrowser();
