@@ -1,5 +1,9 @@
 /** `npm run suite -- NAME`: the checks that need outside programs or packages, or that take too long for `npm test`. */
+import { join } from "node:path";
 import { node as plainNode, runMenu } from "./menu.ts";
+
+// The suites start hundreds of Node processes. They share the cache of compiled modules with `npm test`.
+process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules/.cache/compiled");
 
 /** A warning of workerd fails the suite. */
 const node = (file: string): string => plainNode(`--import ./test/support/runtime-warnings/fail-process.ts ${file}`);
