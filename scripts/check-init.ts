@@ -1,27 +1,26 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
  * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
- * With `--all`, it also checks the standalone project, and that the recorded projects work unchanged, with the
- * tools that they pin. The app's data then moves to the older runtime of such a project, and back.
+ * With `--all`, it also checks the README's Worker, the standalone project, and that the recorded projects work unchanged,
+ * with the tools that they pin. The app's data then moves to the older runtime of such a project, and back.
  *
  *   npm run suite -- starter [--all]
  */
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { tarballPath } from "../src/cli/init/project.ts";
 import { Synod } from "../src/client/index.ts";
+import { makeScratch } from "../test/package/machines/scratch.ts";
 import { releasesWithProject, unpackProject } from "../test/releases/recorded/project.ts";
+import { keepTemporaryFilesInMemory } from "../test/support/memory-directory.ts";
 import { run, until, userEnvironment, whileServing } from "./package/new-project.ts";
 import { pack } from "./package/pack.ts";
 
 const { values } = parseArgs({ options: { all: { type: "boolean", default: false } } });
-const scratch = mkdtempSync(join(tmpdir(), "synod-init-"));
-process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
-// Without a listener, a signal ends the process without the event "exit".
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130));
+keepTemporaryFilesInMemory();
+const scratch = makeScratch("init");
 const env = userEnvironment(scratch);
 const command = "node_modules/.bin/synod";
 
@@ -187,14 +186,14 @@ writeFileSync(join(first, "package.json"), "{}");
 run(first, env, "npm", "install", tarball, "--offline");
 run(first, env, command, "init", "../My App");
 // The project must need nothing but its own copy of the package.
-for (const path of [first, tarball, join(scratch, "source")]) rmSync(path, { recursive: true });
+for (const path of [first, tarball]) rmSync(path, { recursive: true });
 const app = join(scratch, "My App");
 checkCommands(app);
 const made = await driveApp(app);
-if (values.all) await checkReleasedProjects(app, made);
-await driveWorkerOfReadme(app);
-
 if (!values.all) process.exit();
+
+await checkReleasedProjects(app, made);
+await driveWorkerOfReadme(app);
 
 run(app, env, command, "init", "../synod", "--standalone");
 const standalone = join(scratch, "synod");

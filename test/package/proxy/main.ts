@@ -2,19 +2,20 @@
  * `npm run suite -- proxy`: uses the installed package through Debian's nginx, with TLS and an API token.
  * Needs the npm registry.
  *
+ *   --short         runs only the scenarios of the gate
  *   --faults        runs the long scenarios with faults instead, on Node and Deno
  *   --squid         runs all scenarios of `company.ts` instead, behind Debian's squid and without a network
  *   --only TEXT     runs the scenarios whose name contains the text
  *   --node VERSION  runs the faults on a newer Node, such as `latest`
  *   --tarball FILE  tests that package instead
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { run as runCommand } from "../../../scripts/package/new-project.ts";
 import { pack } from "../../../scripts/package/pack.ts";
 import { install, withServer, type Shell } from "../installed/installation.ts";
+import { makeScratch } from "../machines/scratch.ts";
 import platforms from "../platforms/package.json" with { type: "json" };
 import { certificateAuthority } from "../../support/certificates.ts";
 import { isInstalled } from "../../support/missing.ts";
@@ -22,13 +23,14 @@ import { runWithoutNetwork } from "../../support/network-namespace.ts";
 import { longFaults, shortFaults } from "./faults.ts";
 import { nginxProgram, startNginx } from "./nginx.ts";
 import { recipePackages, writePrograms } from "./project.ts";
-import { waiting, withApiToken, working, type Scenarios, type Setting } from "./scenarios.ts";
+import { lengthy, waiting, withApiToken, working, type Scenarios, type Setting } from "./scenarios.ts";
 import { squidProgram } from "./squid.ts";
 
 type Named = readonly [name: string, scenario: Scenarios[string]];
 
 const { values } = parseArgs({
   options: {
+    short: { type: "boolean", default: false },
     faults: { type: "boolean", default: false },
     squid: { type: "boolean", default: false },
     only: { type: "string", default: "" },
@@ -38,16 +40,19 @@ const { values } = parseArgs({
 });
 const chosen = (scenarios: Scenarios): readonly Named[] =>
   Object.entries(scenarios).filter(([name]) => name.includes(values.only));
-const groups = values.faults ? longFaults : [waiting, shortFaults, working];
+const [together, inTurn] = values.short
+  ? [shortFaults, working]
+  : [
+      { ...waiting, ...shortFaults },
+      { ...working, ...lengthy },
+    ];
+const groups = values.faults ? longFaults : [together, inTurn];
 if (groups.flatMap(chosen).length === 0) throw new RangeError(`no scenario has "${values.only}" in its name`);
 if (!isInstalled(existsSync(nginxProgram), "nginx")) process.exit();
 if (values.squid && !isInstalled(existsSync(squidProgram), "squid")) process.exit();
 
-const scratch = mkdtempSync(join(tmpdir(), "synod-proxy-"));
+const scratch = makeScratch("proxy");
 process.setMaxListeners(Infinity);
-process.once("exit", () => rmSync(scratch, { recursive: true, force: true, maxRetries: 5 }));
-// Without a listener, a signal ends the process without the event "exit".
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(130));
 
 async function run([name, scenario]: Named, setting: Setting): Promise<void> {
   const startedAt = Date.now();
@@ -99,8 +104,8 @@ await withServer(project, "", async (direct) => {
     return;
   }
 
-  const background = runTogether({ ...waiting, ...shortFaults });
-  for (const scenario of chosen(working)) await run(scenario, setting);
+  const background = runTogether(together);
+  for (const scenario of chosen(inTurn)) await run(scenario, setting);
   await background;
 });
 // A scenario that has failed may have left programs running.

@@ -37,7 +37,7 @@ export async function withApiToken(operator: Shell): Promise<Shell> {
   return operator.with({ SYNOD_TOKEN: token });
 }
 
-/** These mostly wait, so they run beside the others. */
+/** These mostly wait, so they run beside the others. The short run leaves them out. */
 export const waiting: Scenarios = {
   async "a reload during each kind of wait"({ shell: shared, site }) {
     await using nginx = await startNginx(site);
@@ -110,17 +110,6 @@ export const working: Scenarios = {
     for (const [at, { output }] of examples.entries()) assert.match(`${printed[at]?.trim()}\n`, patternOf(output));
   },
 
-  async "Python's offset at a round trip of 40 ms"({ shell }) {
-    await using distant = await Relay.to(urlOf(shell), { roundTripMs: 40 });
-    // Both clocks are this machine's. Load can spoil some runs, but a measured handshake would spoil all.
-    const offsets: number[] = [];
-    while (!offsets.some((offset) => Math.abs(offset) <= 5)) {
-      assert.ok(offsets.length < 20, `no offset is within 5 ms: ${offsets.join(", ")}`);
-      offsets.push(Number(await shell.with({ SYNOD_URL: distant.url }).run("python3 offset.py", /offset (\S+)/)));
-    }
-    console.log(`        offsets in ms: ${offsets.join(", ")}`);
-  },
-
   async "HTTP/2, gzip and unusual keys"({ shell }) {
     const keys = `${urlOf(shell)}/ns/keys/kv`;
     await shell.run(`curl --silent ${keys}/a`, /"unauthorized"/);
@@ -159,6 +148,20 @@ export const working: Scenarios = {
     await operator.run("synod backup backups --namespace saved");
     await operator.run("synod restore backups --from saved --namespace restored");
     assert.equal((await operator.run(`${curl} $SYNOD_URL/ns/restored/kv/large`)).length, largest.length);
+  },
+};
+
+/** These follow `working`. The short run leaves them out. */
+export const lengthy: Scenarios = {
+  async "Python's offset at a round trip of 40 ms"({ shell }) {
+    await using distant = await Relay.to(urlOf(shell), { roundTripMs: 40 });
+    // Both clocks are this machine's. Load can spoil some runs, but a measured handshake would spoil all.
+    const offsets: number[] = [];
+    while (!offsets.some((offset) => Math.abs(offset) <= 5)) {
+      assert.ok(offsets.length < 20, `no offset is within 5 ms: ${offsets.join(", ")}`);
+      offsets.push(Number(await shell.with({ SYNOD_URL: distant.url }).run("python3 offset.py", /offset (\S+)/)));
+    }
+    console.log(`        offsets in ms: ${offsets.join(", ")}`);
   },
 
   async "500 locks at once"({ shell }) {
