@@ -27,14 +27,24 @@ export class MissingHistory extends Error {
   }
 }
 
-/** Whether a test must be skipped after this error of `checkoutOf`. @throws {Error} in CI instead. */
+/** Whether a test must be skipped after this error of `sourceOf` or `checkoutOf`. @throws {Error} in CI instead. */
 export const isMissingRelease = (error: unknown): error is MissingHistory =>
   error instanceof MissingHistory && isMissing(error.message);
 
-/** @returns the directory of the release. Later calls reuse it. @throws {MissingHistory} */
-export async function checkoutOf(version: Release): Promise<string> {
+/**
+ * For a test that only imports modules of a release. It installs nothing and needs no network, so those modules may get
+ * the repository's versions of packages.
+ * @returns the directory of the release. Later calls reuse it. @throws {MissingHistory}
+ */
+export async function sourceOf(version: Release): Promise<string> {
   const checkout = join(releasesDirectory, `${version}-${commits[version].slice(0, 7)}`);
   if (!existsSync(checkout)) await extract(version, checkout);
+  return checkout;
+}
+
+/** Like `sourceOf`, and installs the packages of the release's Worker if the repository has other versions of them. */
+export async function checkoutOf(version: Release): Promise<string> {
+  const checkout = await sourceOf(version);
   if (!hasItsPackages(checkout)) await installBundled(checkout);
   return checkout;
 }

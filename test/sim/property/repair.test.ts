@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Outcome } from "../../../src/store/shared/command.ts";
 import { logSemantics } from "../../../src/store/shared/semantics.ts";
-import { checkoutOf, isMissingRelease } from "../../releases/recorded/checkout.ts";
+import { isMissingRelease, sourceOf } from "../../releases/recorded/checkout.ts";
 import { firstSeed } from "../../support/seed.ts";
 import type { Driver } from "../../support/store/driver.ts";
 import { failed as failedUpdate } from "../../support/store/job-driver.ts";
@@ -92,7 +92,7 @@ class BesideRelease extends Flows {
 
 /** The `Driver` of version 0.7.0. Skips the test if the repository lacks that release. */
 async function releasedDriver(skip: (note: string) => void): Promise<typeof Driver> {
-  const checkout = await checkoutOf("0.7.0").catch((error: unknown) => {
+  const checkout = await sourceOf("0.7.0").catch((error: unknown) => {
     if (isMissingRelease(error)) skip(error.message);
     throw error;
   });
