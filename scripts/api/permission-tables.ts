@@ -154,7 +154,10 @@ const alsoNeeds = (condition = ""): string =>
 function rightsText({ scope, rights }: Need, request: string): string {
   const targetOf = (right: string): Target => {
     const found = targets[scope].find(([pattern]) => pattern.test(`${right} ${request}`));
-    if (found === undefined) throw new Error(`permission-tables.ts has no phrase for ${right} in ${request}`);
+    if (found === undefined)
+      throw new Error(
+        `no phrase for ${right} in ${request}: add one to \`targets\` in scripts/api/permission-tables.ts`,
+      );
     return found;
   };
   const groups = Map.groupBy(rights, targetOf);

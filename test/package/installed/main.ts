@@ -85,7 +85,8 @@ async function runScenarios(project: Shell): Promise<void> {
 
   const required = [...(await loadCommands()).flatMap(formsOf), ...programs.map((file) => `node ${file}`)];
   const unused = required.filter((form) => !project.history.some((line) => `${line} `.startsWith(`${form} `)));
-  if (unused.length > 0) fail(`no scenario has run: ${unused.join(", ")}`);
+  if (unused.length > 0)
+    fail(`no scenario has run: ${unused.join(", ")}. Use each in test/package/installed/verbs.ts or examples.ts`);
 }
 
 const tarball = resolve(values.tarball ?? (await pack(scratch)).tarball);

@@ -27,9 +27,10 @@ it("the Worker serves the document of the current routes", async () => {
 
 it("the manual lists every route", () => {
   const pages = files.map(({ current }) => current).join("\n");
-  expect(operations.map(({ request }) => request).filter((request) => !pages.includes(`| \`${request}\` |`))).toEqual(
-    [],
-  );
+  const unlisted = operations.map(({ request }) => request).filter((request) => !pages.includes(`| \`${request}\` |`));
+  const advice =
+    "run `npm run api`. A new subject first needs `<!-- generated: routes SUBJECT -->` in its reference page";
+  expect(unlisted, advice).toEqual([]);
 });
 
 describe("the OpenAPI document", () => {

@@ -68,7 +68,7 @@ describe("the names in a Go client from openapi-generator", () => {
   const unmapped = Object.keys(document.components.schemas).filter((name) => !mapped.includes(name));
 
   it("do not collide once the names of the guide are mapped", () => {
-    expect(findCollisions(unmapped)).toEqual([]);
+    expect(findCollisions(unmapped), "give the new schema another name in `named`").toEqual([]);
   });
 
   it.each([...mapped, "NewLease", "Configuration", "NullableJob"])("would collide with a schema %s", (name) => {

@@ -78,8 +78,9 @@ it.each(routes)("$method $path", async (route) => {
   const response = await sendExample(namespace, route);
   response.webSocket?.accept();
   response.webSocket?.close();
+  const advice = "correct the route's `example`, or name a field that varies in `varyingIn` of this test";
   if (typeof shown === "object")
-    expect(await response.json()).toEqual(
+    expect(await response.json(), advice).toEqual(
       like(shown, varyingIn[route.id] ?? (isShared(route) ? varyingShared : varying)),
     );
   else if (response.headers.get("content-type") === "text/event-stream")

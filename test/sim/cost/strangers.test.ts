@@ -75,7 +75,9 @@ it("[Z13] [Z32] without a token only the health probes and the logins call an ob
   }
   expect(everyRoute.length).toBeGreaterThan(200);
   const health = Object.keys(probes).filter((path) => /^\/(health|readyz)/.test(path));
-  expect(Object.keys(costly).toSorted()).toEqual(
+  const advice =
+    "check the token before any call, or add a route whose body has the credential to `logins` of this test";
+  expect(Object.keys(costly).toSorted(), advice).toEqual(
     [...Object.keys(logins), ...health.map((path) => `GET ${path}`)].toSorted(),
   );
 });

@@ -25,7 +25,9 @@ it("each declared route is generated, or has a reason", () => {
     ...Object.entries(consul).flatMap(([name, methods]) => Object.keys(methods).map((one) => `${one} /v1/${name}`)),
   ];
   const withoutReason = declared.filter((name) => !Object.values(notGenerated).some((names) => names.test(name)));
-  expect(generated.toSorted()).toEqual(withoutReason.toSorted());
+  const advice =
+    "add a generator for each new route to test/sim/property/leaks/requests.ts, or a reason to `notGenerated`";
+  expect(generated.toSorted(), advice).toEqual(withoutReason.toSorted());
 });
 
 it("each declared query parameter is sent, or has a reason", async () => {
@@ -49,7 +51,12 @@ it("[Z26, Z27] a token learns and changes only what its rules allow", { timeout:
 function expectExercised(results: readonly Result[]): void {
   const exchanges = results.flatMap((result) => result.exchanges);
   const succeeded = new Set(exchanges.filter(({ received }) => received.status < 300).map(({ route }) => route));
-  expect(generated.filter((route) => !succeeded.has(route))).toEqual([]);
+  const advice =
+    "these routes never succeeded: let their generators in test/sim/property/leaks send valid requests more often";
+  expect(
+    generated.filter((route) => !succeeded.has(route)),
+    advice,
+  ).toEqual([]);
   expect(exchanges.filter(({ received }) => received.status === 403).length).toBeGreaterThan(exchanges.length / 10);
   expect(results.filter(({ hiddenItems, protectedItems }) => hiddenItems < 10 || protectedItems < 10)).toEqual([]);
 }

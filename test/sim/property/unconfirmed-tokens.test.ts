@@ -14,6 +14,9 @@ it.each(subjects)(
   async (subject) => {
     const { violation, renewedBy } = await runUnconfirmed(seed, subject);
     if (violation !== null) expect.fail(violation);
-    expect(renewedBy.toSorted(), "[Z12] the routes that renew").toEqual((renewingRoutes[subject] ?? []).toSorted());
+    const advice = "if a new route may renew, add it to `renewingRoutes` in test/sim/property/leaks/unconfirmed.ts";
+    expect(renewedBy.toSorted(), `[Z12] the routes that renew (${advice})`).toEqual(
+      (renewingRoutes[subject] ?? []).toSorted(),
+    );
   },
 );

@@ -26,7 +26,7 @@ it("each public method has a row or a reason", async () => {
 
   expect(
     methods.filter((name) => !listed.includes(name)),
-    "add these to calls.ts or methods.ts",
+    "add a row to test/sim/trouble/calls.ts or a reason to methods.ts, and run `npm run trouble`",
   ).toEqual([]);
   expect(
     listed.filter((name) => !members.includes(name)),

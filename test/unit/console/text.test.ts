@@ -120,7 +120,8 @@ it("makes examples and fields of the real OpenAPI document", () => {
   expect(curl("grantLease", false)).toEqual([`curl -X POST --json '{"ttl":300,"id":"7"}' http://s/leases`]);
   for (const one of operations) {
     const [inShop] = curl(one.operationId, false, "shop");
-    expect(inShop?.includes("http://s/ns/shop/"), one.operationId).toBe(!isGlobal(one.path));
+    const advice = `${one.operationId}: let \`globalPath\` in console/views/openapi.ts match the paths of \`isGlobal\``;
+    expect(inShop?.includes("http://s/ns/shop/"), advice).toBe(!isGlobal(one.path));
   }
   for (const one of operations)
     expect(curlOf(document, one, { url: "", namespace: "default", needsToken: false }), one.operationId).not.toMatch(

@@ -16,6 +16,8 @@ export interface Case extends Sample {
   readonly title: string;
   readonly api: "native" | "etcd" | "consul";
   readonly permission: EtcdPermission;
+  /** The route declares that it only reads, although its method is not GET. */
+  readonly changesNothing?: boolean;
   /** Requests that must come first. */
   readonly before: readonly Sample[];
   /** That of a successful request, if it is known. */
@@ -41,6 +43,7 @@ const native = routes.map((route): Case => ({
   title: `${route.method} ${route.path}`,
   api: "native",
   permission: route.permission,
+  changesNothing: route.changesNothing === true,
   before: (route.example.after ?? []).flatMap((id) => routes.filter((one) => one.id === id)).map(exampleOf),
   // The examples are sent by root, which has no token to revoke.
   status: route.id === "revokeOwnToken" ? 200 : route.example.status,

@@ -175,7 +175,10 @@ for (const { title, more, group, before: preparation, writes } of groups) {
     const request = requests[0] as Attempt;
     const { status, text } = await send(ns, request, stronger);
     expect(status < 300 || status === request.status, `the stronger token got ${status} ${text}`).toBe(true);
-    expect(changesBetween(before, await readAllRecords(ns)), `the stronger token got ${text}`).not.toEqual([]);
+    const advice =
+      "declare `changesNothing`, or give write-attempts.ts a request that writes (`completions`) or a reason (`notShown`)";
+    const changes = changesBetween(before, await readAllRecords(ns));
+    expect(changes, `the stronger token got ${text}, and nothing changed: ${advice}`).not.toEqual([]);
   });
 }
 

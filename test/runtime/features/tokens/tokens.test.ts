@@ -258,6 +258,7 @@ it("[Z12] each route that declares that it changes nothing counts as a read befo
   const reading = routes.filter(({ changesNothing }) => changesNothing === true);
   expect(
     reading.filter(({ method, example }) => !onlyReads({ method, url: `https://synod.test${example.url}` })),
+    "add their paths to workers/gateway/only-reads.ts",
   ).toEqual([]);
 });
 

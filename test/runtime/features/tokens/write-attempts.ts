@@ -24,9 +24,8 @@ const compatData: readonly Sample[] = [
 ];
 const session = json("PUT", "/v1/session/create", { TTL: "1h" });
 
-/** Routes that write nothing, although their method is not GET. */
+/** The calls of etcd that write nothing. Synod's own routes declare that with `changesNothing`. */
 const notWriting = [
-  /^POST \/(dns-query|time|tokens\/\{id\}\/explain)$/,
   /^POST \/v3\/(kv\/range|kv\/hashkv|watch|election\/(leader|observe)|(kv\/)?lease\/(timetolive|leases))$/,
   // Synod has no users, roles or members of etcd, and no maintenance.
   /^POST \/v3\/(auth|cluster|maintenance)\//,
@@ -56,9 +55,10 @@ const completions: Readonly<Record<string, Partial<Attempt>>> = {
 };
 
 function complete(one: Case): Attempt {
-  const { api, method, title, permission } = one;
+  const { api, method, title, permission, changesNothing = false } = one;
   const writesByGet = api === "consul" && JSON.stringify(permission).includes(":write");
-  const writes = (method !== "GET" || writesByGet) && ![...notWriting, ...notShown].some((route) => route.test(title));
+  const isExcepted = changesNothing || [...notWriting, ...notShown].some((route) => route.test(title));
+  const writes = (method !== "GET" || writesByGet) && !isExcepted;
   const before = api === "native" || one.before.length > 0 ? one.before : compatData;
   return { ...one, writes, before, ...completions[title] };
 }
