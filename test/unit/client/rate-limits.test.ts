@@ -2,33 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Synod, type LimitOptions } from "../../../src/client/index.ts";
 import { withDeployment } from "../../../src/client/transport/binding.ts";
-import { Gateway } from "../../support/gateway/permissions.ts";
 import { problemOf } from "./scripted-server.ts";
-
-class Server {
-  readonly gateway = new Gateway();
-  requests = 0;
-  /** Runs after the gateway has responded. */
-  afterwards: () => void = () => undefined;
-
-  readonly fetch = async (url: string, init: RequestInit): Promise<Response> => {
-    this.requests += 1;
-    const line = `${init.method} ${url.replace(/^http:\/\/[^/]+(\/ns\/\w+)?/, "")}`;
-    const key = new Headers(init.headers).get("idempotency-key");
-    const headers = key === null ? {} : { "idempotency-key": key };
-    const response = await this.gateway.root.open(
-      line,
-      typeof init.body === "string" ? { body: init.body, headers } : {},
-    );
-    this.afterwards();
-    return response;
-  };
-
-  pass(ms: number): void {
-    this.gateway.store.skip(ms);
-    vi.advanceTimersByTime(ms);
-  }
-}
+import { Server } from "./limit-server.ts";
 
 const five = { limit: 5, per: 60 };
 const many = async (count: number, synod: Synod, options: LimitOptions) =>
@@ -175,26 +150,6 @@ describe("a reserve", () => {
     }
     expect(await seldom.peekLimit("a", wide)).toMatchObject({ remaining: 980 });
   });
-
-  it.each([
-    { limit: 100, per: 1, clients: 1, mostRequests: 400 },
-    { limit: 100, per: 1, clients: 4, mostRequests: 400 },
-    { limit: 125, per: 1, clients: 1, mostRequests: 350 },
-    { limit: 1000, per: 1, clients: 1, mostRequests: 50 },
-    { limit: 100, per: 60, clients: 1, mostRequests: 120 },
-  ])(
-    "[K19] refuses none of 80 calls in a period: %j",
-    { tags: "long" },
-    async ({ limit, per, clients, mostRequests }) => {
-      const server = new Server();
-      const all = Array.from({ length: clients }, () => new Synod(server));
-      for (let call = 0; call < 400; call += 1) {
-        expect(await all[call % clients]?.limit("a", { limit, per, reserve: 10 })).toMatchObject({ allowed: true });
-        server.pass((12 + (call % 2)) * per);
-      }
-      expect(server.requests).toBeLessThanOrEqual(mostRequests);
-    },
-  );
 
   it("is dropped by a reset, because the store no longer counts its permits", async () => {
     const synod = new Synod(new Server());

@@ -1,39 +1,20 @@
 /** Tests lookups in the registry, and their cache. */
 import { describe, expect, test } from "vitest";
 import { agentNode, allServices, instanceLease } from "../../../src/services/keys.ts";
-import {
-  wholeService,
-  findChecks,
-  findInstance,
-  findInstances,
-  findNodes,
-  findServices,
-  type RegistryReads,
-} from "../../../src/services/lookup.ts";
-import { setMaintenance, setState } from "../../../src/services/checks/states.ts";
+import { findChecks, findInstance, findNodes, findServices } from "../../../src/services/lookup.ts";
+import { setState } from "../../../src/services/checks/states.ts";
 import { deregister } from "../../../src/services/deregister.ts";
 import * as operations from "../../../src/services/register.ts";
 import { decodeInstance } from "../../../src/services/records.ts";
 import type { CheckDefinition, CheckStatus } from "../../../src/services/model.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
-import { integerBetween, seededRandom } from "../../../src/support/random.ts";
 import type { ByteString } from "../../../src/support/brand.ts";
 import { put } from "../../support/store/driver.ts";
-import {
-  Registry,
-  checks,
-  nodeOf,
-  refOf,
-  recordOf,
-  register,
-  serviceOf,
-} from "../../support/store/service-examples.ts";
+import { Registry, nodeOf, refOf, recordOf, register, serviceOf } from "../../support/store/service-examples.ts";
+import { ttl, http, alias, plain, say } from "./lookup-fixture.ts";
 
-const [ttl, http, , alias, plain] = checks;
 const web1 = refOf("web", "web-1");
-const say = (status: CheckStatus, output = "") => ({ status, output });
-
 /** Sets a check's state as the routes do, based on the current registration. */
 function set(registry: Registry, of: typeof web1, check: CheckDefinition, status: CheckStatus, output = "") {
   const { instance } = findInstance(registry.driver.store, of.node, of.instance);
@@ -198,77 +179,4 @@ describe("lookups", () => {
     for (let i = 0; i < 40; i += 1) registry.register(refOf("web", `i${i}`, nodeOf(`n${i}`)));
     expect(registry.find("web").ranges.length).toBe(4);
   });
-});
-
-test("cached results equal fresh reads", { tags: "long" }, () => {
-  const registry = new Registry();
-  const { driver } = registry;
-  const random = seededRandom(7);
-  const pick = <T>(all: readonly [T, ...T[]]): T => all[integerBetween(random, 0, all.length - 1)] ?? all[0];
-  const nodes = [agentNode, nodeOf("n1"), nodeOf("n2")] as const;
-  let differences = 0;
-  for (let step = 0; step < 400; step += 1) {
-    const of = refOf(pick(["web", "db"]), pick(["a", "b", "db-1"]), pick(nodes));
-    const check = pick<CheckDefinition>([
-      ttl,
-      plain,
-      { ...alias, node: pick(nodes) },
-      { ...alias, node: pick(nodes), instance: null },
-    ]);
-    const status = pick(["passing", "warning", "critical"] as const);
-    const before = JSON.stringify(registry.find("web"));
-    switch (integerBetween(random, 0, 7)) {
-      case 0:
-      case 1:
-        registry.register(of, { checks: [check], ttlMs: pick([null, 10_000]) });
-        break;
-      case 2:
-        registry.do(deregister(of, []));
-        break;
-      case 3:
-        registry.do(setState({ ...of, ...recordOf({ checks: [check] }) }, check, say(status)));
-        break;
-      case 4:
-        registry.do(setMaintenance(of, pick([null, "m"])));
-        break;
-      case 5:
-        registry.do(
-          operations.registerAll({
-            node: of.node,
-            checks: [{ definition: pick<CheckDefinition>([ttl, plain]), state: say(status) }],
-          }),
-        );
-        break;
-      case 6:
-        registry.do(
-          operations.registerAll({
-            node: of.node,
-            record: { name: of.node, id: "", address: "a", taggedAddresses: {}, meta: {} },
-          }),
-        );
-        break;
-      default:
-        registry.pass(integerBetween(random, 0, 4_000));
-    }
-    for (const service of ["web", "db"]) {
-      const { store } = driver;
-      // A different reader object has an empty cache.
-      const afresh: RegistryReads = {
-        revision: store.revision,
-        registryFormat: store.registryFormat,
-        get: (key) => store.get(key),
-        list: (listing) => store.list(listing),
-        stretch: (range, atMost) => store.stretch(range, atMost),
-        count: (prefix, atMost) => store.count(prefix, atMost),
-        lease: (id) => store.lease(id),
-        leases: (after, limit) => store.leases(after, limit),
-        leaseKeys: (id, limit) => store.leaseKeys(id, limit),
-        lastChange: (range) => store.lastChange(range),
-        events: (query, bounds) => store.events(query, bounds),
-      };
-      expect(registry.find(service)).toEqual(findInstances(afresh, wholeService(serviceOf(service))));
-    }
-    if (JSON.stringify(registry.find("web")) !== before) differences += 1;
-  }
-  expect(differences).toBeGreaterThan(50);
 });

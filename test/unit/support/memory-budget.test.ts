@@ -60,7 +60,7 @@ it("a restarted replica replaces its share at once", () => {
   expect(budget.bytes).toBe(7);
 });
 
-it("[L3] a store without memory writes its rows earlier, with the same outcomes and rows", { tags: "long" }, () => {
+it("[L3] a store without memory writes its rows earlier, with the same outcomes and rows", () => {
   const [none, ample] = [new MemoryBudget(0), new MemoryBudget(Infinity)];
   const short = new Driver({ memory: none.share("a", now) });
   const free = new Driver({ memory: ample.share("a", now) });

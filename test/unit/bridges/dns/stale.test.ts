@@ -218,7 +218,7 @@ describe("with stale answers", () => {
     },
   );
 
-  it("[S26] other names do not displace the last answers during an outage", { tags: "long" }, async () => {
+  it("[S26] other names do not displace the last answers during an outage", async () => {
     const { upstream, resolve } = await bridgeWithExpiredAnswers();
     upstream.ask = hangingRegions(dnsCodes.NXDOMAIN);
     await resolve(web);
@@ -312,7 +312,7 @@ describe("with stale answers", () => {
   it.each([
     { bound: "number", records: 1, names: bridgeLimits.answers },
     { bound: "size", records: 4_000, names: Math.ceil(bridgeLimits.answerBytes / 64_000) },
-  ])("expired answers count towards the $bound of all answers", { tags: "long" }, async ({ records, names }) => {
+  ])("expired answers count towards the $bound of all answers", async ({ records, names }) => {
     const { upstream, resolve } = await bridgeWithExpiredAnswers();
     const nameAt = (at: number): string => `n${String(at).padStart(4, "0")}.service.synod`;
     const reply = replyTo(queryFor(nameAt(0)), records);

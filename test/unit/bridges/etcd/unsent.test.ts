@@ -109,7 +109,7 @@ describe("through the gRPC library", () => {
     return { bridge, client, put, log };
   }
 
-  it("[I18] a reset stream gets UNAVAILABLE, and the others of its connection continue", { tags: "long" }, async () => {
+  it("[I18] a reset stream gets UNAVAILABLE, and the others of its connection continue", async () => {
     limit({ unsentBytes: 1_000_000, stalledMs: 0 });
     const { client, put } = await bridged();
     const stalled = client.open("Watch", [watch]);

@@ -1,8 +1,8 @@
 /** A busy lock, whose deleted entries stay in the history. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { leaseId, revision, type ByteString, type Revision } from "../../../../src/support/brand.ts";
-import { allOf, Ranges, rangeStart } from "../../../../src/store/engine/keys/ranges.ts";
+import { leaseId, revision, type ByteString } from "../../../../src/support/brand.ts";
+import { allOf, rangeStart } from "../../../../src/store/engine/keys/ranges.ts";
 import { entryKey } from "../../../../src/store/locks/wait-list.ts";
 import { prefixRange } from "../../../../src/store/shared/transaction.ts";
 import { Driver, enqueue, put } from "../../../support/store/driver.ts";
@@ -53,28 +53,6 @@ it("[K21] the cache of wait lists returns the same page as the table", async () 
   });
   await fc.assert(property, { numRuns: 20 });
 });
-
-it.each([0, 1])(
-  "[K21] a store that restarts for each holder skips the former ones, with %i waiting",
-  { tags: "long" },
-  (waiting) => {
-    const driver = new Driver();
-    const tokens: Revision[] = [];
-    let start: ByteString = queue;
-    for (let holder = 0; holder < 80; holder += 1) {
-      driver.reopen();
-      driver.one(enqueue("busy", `h${holder}`));
-      tokens.push(driver.store.revision);
-      driver.reopen();
-      using each = vi.spyOn(Ranges.prototype, "each");
-      const page = driver.store.waitListPage(allOf(prefixRange(queue)), { limit: 9, maxBytes: 999 });
-      expect(page?.entries.map(({ createRevision }) => createRevision)).toEqual(tokens.slice(-1 - waiting));
-      start = each.mock.calls[0]?.[0].key ?? queue;
-      driver.one({ type: "revoke", lease: leaseId(`h${holder - waiting}`) });
-    }
-    expect(tokens.filter((token) => entryKey(queue, token) < start)).toHaveLength(64);
-  },
-);
 
 it("[K21] the cache of wait lists does not answer a read of the past", () => {
   const driver = new Driver();

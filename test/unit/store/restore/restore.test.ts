@@ -24,26 +24,7 @@ import {
 import type { Driver } from "../../../support/store/driver.ts";
 import type { Jobs } from "../../../support/store/job-driver.ts";
 import { backUp, commandsOf, newStore, restore, restoring, rowsOf, run, step } from "./driver.ts";
-
-const day = 86_400_000;
-
-/** A store with a row in every table. */
-function filled(): Jobs {
-  const source = newStore();
-  source.one(put("plain", "old"));
-  source.one(put("plain", "new"), { id: "keyed", fingerprint: "f", deadline: source.now + day });
-  source.one(put("gone", "x"), { order: { session: "s", sequence: 1 } });
-  source.one(remove("gone"));
-  source.one(put("large", "x".repeat(5000)));
-  source.one(put("leased", "x", { lease: "own", group: "weur" }));
-  source.one(grant("7"));
-  source.one(put("expiring", "x", { ttl: 365 * day }));
-  source.one({ type: "take-permits", name: "login/ada", limit: 5, perMs: day, cost: 1, extra: 0, holdMs: 0 });
-  source.set({ perGroup: 1 });
-  source.add({ data: 1, group: "a" }, { data: 2, group: "a" }, { data: 3, key: "k" }, { data: 4, delayMs: 500 });
-  source.claim();
-  return source;
-}
+import { day, filled } from "./filled.ts";
 
 const rowsIn = ({ sql, store }: Driver, statement: string) => (store.digest(), sql.all(statement));
 const stagedTables = (driver: Driver) =>
@@ -393,26 +374,6 @@ describe("an empty namespace", () => {
 });
 
 describe("replicas", () => {
-  test("[L2] one that restarts or loads a snapshot at any step ends with the same rows", { tags: "long" }, () => {
-    const commands = commandsOf(backUp(filled()));
-    for (let at = 1; at <= commands.length; at += 1) {
-      const leader = newStore({ snapshotPageRows: 2 });
-      leader.one(put("mine", "1"));
-      run(leader, commands.slice(0, at));
-      const follower = loadFrom(leader);
-      for (const command of commands.slice(at)) {
-        const batch = leader.batch([leader.command(restoring(command))]);
-        follower.reopen();
-        expect(follower.applyText(batch)).toEqual(leader.applyText(batch));
-      }
-      expect([follower.store.digest(), follower.store.restores]).toEqual([
-        leader.store.digest(),
-        leader.store.restores,
-      ]);
-      expect(follower.value("plain")).toBe("new");
-    }
-  });
-
   test("[L7] one that abandons a snapshot keeps its staged rows", () => {
     const target = newStore();
     const commands = commandsOf(backUp(filled()));

@@ -3,13 +3,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { elapse, fixture } from "./client.ts";
 import { b64, key, prefix, textOf } from "./model-synod.ts";
 
+const large = (KiB: number): string => "v".repeat(KiB * 1024);
+
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 const progress = { progress_request: {} };
 const cancel = (id: string) => ({ cancel_request: { watch_id: id } });
-const large = (KiB: number): string => "v".repeat(KiB * 1024);
-
 describe("requests", () => {
   it("get their responses in order, with ids of the client or the bridge", async () => {
     const client = fixture().connect();
@@ -82,7 +82,7 @@ describe("requests", () => {
     expect([synod.open.size, vi.getTimerCount(), client.error]).toEqual([0, 0, null]);
   });
 
-  it("create at most 10,000 watches", { tags: "long" }, async () => {
+  it("create at most 10,000 watches", async () => {
     const client = fixture().connect();
     const lines = await client.watch(...Array.from({ length: 10_001 }, () => key("a"))).lines(1_000);
     expect(lines.slice(-2)).toEqual([
@@ -162,20 +162,6 @@ describe("events", () => {
     for (let count = 0; count < 3; count += 1) await elapse(synod.write(["a", large(400)]));
     client.isReading = true;
     expect(await client.lines()).toEqual(["0 @3 a@2 a@3", "0 @4 a@4"]);
-  });
-
-  it("above 128 MiB in one revision cancel only the watches that would get them", { tags: "long" }, async () => {
-    const { synod, connect } = fixture();
-    const client = connect().watch(prefix("k"), key("k0"));
-    await client.lines();
-    synod.eventsPerMessage = 13;
-    synod.write(["k0", "1"], ["k1", large(1_400)]);
-    const event = synod.events[1] ?? {};
-    synod.events.push(...Array.from({ length: 110 }, () => event));
-    expect(await client.lines()).toEqual([
-      "1 @2 k0@2",
-      "0 @1 canceled etcdserver: the events of revision 2 exceed 134217728 bytes",
-    ]);
   });
 
   it("[I10] below the compacted revision cancel a watch, also if the bridge still has them", async () => {

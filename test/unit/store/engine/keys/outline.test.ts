@@ -1,90 +1,15 @@
 /** Folders, sizes and wait lists, page by page. */
-import * as fc from "fast-check";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { answer } from "../../../../../src/replica/reads/query.ts";
 import { lockSpace } from "../../../../../src/store/shared/key-space.ts";
-import type { Outline, OutlineWanted } from "../../../../../src/store/engine/keys/outline.ts";
 import { entryKey } from "../../../../../src/store/locks/wait-list.ts";
 import { instant, revision, type ByteString } from "../../../../../src/support/brand.ts";
 import { textOf } from "../../../../../src/support/bytes.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { compact, Driver, enqueue, key, put, queue, remove } from "../../../../support/store/driver.ts";
-
-const slash = "/" as ByteString;
-const all: OutlineWanted = {
-  prefix: key(""),
-  from: null,
-  limit: 100,
-  revision: null,
-  separator: slash,
-  keysOnly: true,
-};
-
-function pageOf({ store }: Driver, wanted: Partial<OutlineWanted> = {}): Outline {
-  const page = store.outline({ ...all, ...wanted });
-  return "type" in page ? expect.fail(page.type) : page;
-}
-
-const namesIn = ({ keys, folders }: Outline): readonly string[] =>
-  [...keys.map(({ entry }) => entry.key), ...folders].map((name) => name.slice(1)).toSorted();
-
-function filled(names: readonly string[], value = "v"): Driver {
-  const driver = new Driver();
-  driver.apply(...names.map((name) => driver.command(put(name, value))));
-  return driver;
-}
+import { all, pageOf, namesIn, filled } from "./outline-pages.ts";
 
 const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => prefix + at);
-
-it(
-  "the pages have each key and folder of their revision once, whatever is deleted or written later",
-  { tags: "long" },
-  async () => {
-    onTestFinished(lower({ outlineKeys: 3 }));
-    const text = (minLength: number, maxLength: number) =>
-      fc.string({ unit: fc.constantFrom("a", "/", "0", "\0"), minLength, maxLength });
-    const names = fc.array(text(1, 4), { minLength: 1, maxLength: 30 });
-    const wanted = fc.record({
-      prefix: text(0, 1),
-      separator: fc.option(text(1, 2)),
-      limit: fc.integer({ min: 1, max: 5 }),
-    });
-    const property = fc.property(
-      names,
-      names,
-      names,
-      wanted,
-      (written, deleted, later, { prefix, separator, limit }) => {
-        const driver = filled([...written, ...deleted]);
-        driver.apply(...deleted.map((name) => driver.command(remove(name))));
-        const at = driver.store.revision;
-        driver.apply(...later.map((name, index) => driver.command(index % 2 === 0 ? put(name, "") : remove(name))));
-        const expected = written
-          .filter((name) => !deleted.includes(name) && name.startsWith(prefix))
-          .map((name) => {
-            const end = separator === null ? -1 : name.indexOf(separator, prefix.length);
-            return end < 0 ? name : name.slice(0, end + (separator?.length ?? 0));
-          });
-        const listed: string[] = [];
-        let from: ByteString | null = null;
-        do {
-          const page = pageOf(driver, {
-            prefix: key(prefix),
-            separator: separator as ByteString | null,
-            limit,
-            from,
-            revision: at,
-          });
-          expect(namesIn(page).length).toBeLessThanOrEqual(limit);
-          listed.push(...namesIn(page));
-          from = page.next;
-        } while (from !== null);
-        expect(listed).toEqual([...new Set(expected)].toSorted());
-      },
-    );
-    await fc.assert(property, { numRuns: 150 });
-  },
-);
 
 it("[L11] a folder is skipped with a seek, however many keys it has", () => {
   const examinedWith = (count: number): number => {

@@ -174,6 +174,4 @@ async function compare(seed: number, steps: number): Promise<void> {
 
 it("[L28] [L29] gives the same results with fewer rows, across restarts, snapshots and backups", () => compare(0, 150));
 
-it.for([1, 2, 3, 4, 5, 6, 7, 8])("[L28] [L29] gives the same results with seed %i", { tags: "long" }, (seed) =>
-  compare(seed, 400),
-);
+it.for([1, 2, 3, 4, 5, 6, 7, 8])("[L28] [L29] gives the same results with seed %i", (seed) => compare(seed, 400));

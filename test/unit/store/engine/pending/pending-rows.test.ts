@@ -173,13 +173,3 @@ it("[L31] a large batch writes directly", () => {
   jobs.add({ data: "x".repeat(limits.store.pendingCommandCharacters) });
   expect(storing(jobs)).toBe(0);
 });
-
-it("[L31] a flood stores a limited amount of changes in a minute", { tags: "long" }, () => {
-  const jobs = new Jobs().upgrade();
-  for (let batch = 0; batch < 400; batch += 1)
-    jobs.add(...Array.from({ length: 10 }, () => ({ data: "x".repeat(200) })));
-  const [row] = jobs.sql.all("SELECT sum(length(pending)) AS n FROM batches");
-  expect(Number(row?.["n"]) / limits.store.pendingCharactersPerMinute).toBeCloseTo(1, 1);
-  jobs.now += 60_000;
-  expect(jobs.rowsWritten(() => jobs.add({}))).toBe(1);
-});

@@ -2,34 +2,18 @@
 import { describe, expect, it } from "vitest";
 import { createTables, markIncomplete, prepareTables, setTablesAside } from "../../../../../src/store/engine/schema.ts";
 import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
-import { withoutStacks, type AttemptUpdate } from "../../../../../src/store/jobs/queues/job-commands.ts";
+import { withoutStacks } from "../../../../../src/store/jobs/queues/job-commands.ts";
 import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts";
-import { stackKey } from "../../../../../src/store/jobs/storage/large-fields.ts";
-import { jobText, queueText, readJob, storedText } from "../../../../../src/store/jobs/storage/record.ts";
+import { jobText, queueText, readJob } from "../../../../../src/store/jobs/storage/record.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { NewerFormat, readableFormat } from "../../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
 import { backUp, newStore, restore } from "../../restore/driver.ts";
 import { copyOf, keysIn } from "../stored.ts";
+import { jobFailures, throughputPeriodMs, throughputPeriods, thrown, attempt, stacksOf } from "./attempts.ts";
 
-const { jobFailures, jobStackCharacters, throughputPeriodMs, throughputPeriods } = limits.jobs;
 const before040 = (): Jobs => new Jobs().upgrade(logSemantics.jobRulesOf040 - 1);
-const thrown = (stack: string): AttemptUpdate => failed({ afterMs: 0, stack });
-
-/** Runs one attempt at the next job, which takes 70 ms. */
-function attempt(jobs: Jobs, update: AttemptUpdate): void {
-  const { jobs: names, token } = jobs.claim();
-  jobs.now += 70;
-  expect(jobs.report(names[0] ?? "", token, update)).toBe("ok");
-}
-
-const stacksOf = (jobs: Jobs, job: string): readonly unknown[] =>
-  jobs.job(job).errors.map(({ stack = "" }): unknown => {
-    const entry = jobs.store.get(stackKey(jobs.queue, job, stack));
-    return entry && JSON.parse(storedText(entry.value));
-  });
-
 describe("the attempts at a job", () => {
   it("[J60] keep their worker, their times and their stack", () => {
     const jobs = new Jobs();
@@ -95,18 +79,6 @@ describe("the attempts at a job", () => {
     ]);
     expect(stacksOf(jobs, job)).toEqual([null, "at slow"]);
     expect(jobs.state.throughput?.total.failed).toBe(2);
-  });
-
-  it("[J60] take bounded room however many there are, and are deleted with the job", { tags: "long" }, () => {
-    const jobs = new Jobs();
-    const [job = ""] = jobs.add({ attemptsMax: 1000 });
-    const stacks = Array.from({ length: 1000 }, (_, at) => String(at).padEnd(jobStackCharacters, "€"));
-    for (const stack of stacks) attempt(jobs, thrown(stack));
-    expect(stacksOf(jobs, job)).toEqual(stacks.slice(-jobFailures));
-    expect(jobText(jobs.job(job)).length).toBeLessThan(2000);
-    expect(keysIn(jobs, "job-data")).toBe(jobFailures);
-    jobs.bulk("delete", "dead");
-    expect(keysIn(jobs, "job-data")).toBe(0);
   });
 
   it("[J60] share a stack, which stays until its last attempt is dropped", () => {

@@ -2,86 +2,16 @@
 import { expect, it } from "vitest";
 import { dueSchedules } from "../../../../../src/planning/plan.ts";
 import { startOf } from "../../../../../src/store/engine/history/events.ts";
-import { allOf } from "../../../../../src/store/engine/keys/ranges.ts";
-import { jobName } from "../../../../../src/store/jobs/storage/keys.ts";
-import { storedText } from "../../../../../src/store/jobs/storage/record.ts";
 import { ReplacedRows } from "../../../../../src/store/jobs/storage/replaced-rows.ts";
-import { resultKey, runKey, stepKey } from "../../../../../src/store/jobs/workflows/keys.ts";
-import type { Entry } from "../../../../../src/store/shared/entry.ts";
+import { runKey } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { inSpace, jobPrefixes } from "../../../../../src/store/shared/key-space.ts";
-import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
-import { prefixRange } from "../../../../../src/store/shared/transaction.ts";
 import { revision, type Revision } from "../../../../../src/support/brand.ts";
 import { limits } from "../../../../../src/support/limits.ts";
-import { done } from "../../../../support/store/job-driver.ts";
-import { queue, workflow } from "../../../../support/store/workflow-driver.ts";
+import { workflow } from "../../../../support/store/workflow-driver.ts";
 import { backUp, commandsOf, restore, step } from "../../restore/driver.ts";
-import { Schedules, target } from "../schedules/driver.ts";
-import { copyOf, keysIn, text } from "../stored.ts";
-
-const { jobRulesOf040, rulesOf050 } = logSemantics;
-const spaces = ["run-counts", "run", "run-contents", "schedule", "unique-run"] as const;
-const first = { workflow, run: jobName(revision(3), 0) };
-const large = "é".repeat(limits.jobs.runRowBytes / 2);
-
-const storeOf = (semantics: number): Schedules =>
-  Object.assign(new Schedules({ limits: { endedJobs: 1, backupPageRows: 2, snapshotPageRows: 8 } }), {
-    semantics,
-  }).define({
-    slice: { queue },
-    encode: { queue, each: "input", key: "id", after: ["slice"] },
-  });
-
-type Action = (flows: Schedules) => unknown;
-const finish =
-  (result: unknown): Action =>
-  (flows) =>
-    flows.end(flows.tasks(1)[0], done(result));
-
-/** Records grow and shrink, and at the end the first run is deleted. */
-const actions: readonly Action[] = [
-  (flows) => expect(flows.start([{ id: "ä" }, { id: 2 }, { id: 3 }], "clé")).toEqual(first),
-  (flows) => flows.put({ target: { ...target, name: "other" } }),
-  finish(large),
-  finish(large),
-  finish(large),
-  finish("small"),
-  (flows) => flows.put({ target: { ...target, name: "other", data: text(5000) } }),
-  (flows) => flows.send({ type: "retry", ...first, from: "slice" }),
-  finish("again"),
-  (flows) => flows.put({ target: { ...target, name: "other" } }),
-  (flows) => flows.runUntil(flows.now + 3_600_000),
-  (flows) => flows.work(),
-  (flows) => flows.start([]),
-  (flows) => (flows.work(), expect(flows.run(first)).toBeNull()),
-];
-
-function after(count: number, semantics: number = rulesOf050): Schedules {
-  const flows = storeOf(semantics);
-  for (const action of actions.slice(0, count)) action(flows);
-  return flows;
-}
-
-/** All records, read as gateways do: by pages, and by a transaction. */
-function seen({ store }: Schedules, at: Revision = store.revision): readonly string[] {
-  const entries: Entry[] = [];
-  for (const prefix of spaces.map((space) => jobPrefixes[space])) {
-    for (let [last, more] = [prefix, true]; more;) {
-      const page = store.list({ prefix, after: last, limit: 4, maxBytes: 6000, revision: at });
-      if (page.type !== "page") throw new Error(page.type);
-      entries.push(...page.entries);
-      [last, more] = [page.entries.at(-1)?.key ?? last, page.more];
-    }
-  }
-  const keys = [runKey(first), resultKey(first, "slice")].map((key) => ({ key, end: null }));
-  const success = [...keys, prefixRange(stepKey(first, ""))].map(
-    (range) => ({ type: "range", query: { ...allOf(range), revision: at } }) as const,
-  );
-  const read = store.readTransaction({ compares: [], success, failure: [] });
-  if (typeof read === "string") throw new Error(read);
-  entries.push(...read.responses.flatMap((one) => (one.type === "range" ? one.entries : [])));
-  return entries.map(({ key, modRevision, value }) => `${key} ${modRevision} ${storedText(value)}`);
-}
+import type { Schedules } from "../schedules/driver.ts";
+import { copyOf, keysIn } from "../stored.ts";
+import { jobRulesOf040, rulesOf050, spaces, first, storeOf, actions, after, seen } from "./run-rows-fixture.ts";
 
 const keysOf = (flows: Schedules): readonly number[] => spaces.map((space) => keysIn(flows, space));
 
@@ -91,32 +21,6 @@ it("[J89] records are keys before semantics 8, and from then on only if they are
   // The large result is in the part, in the result of its step, and in the text that the next jobs share.
   expect(keysOf(after(3))).toEqual([0, 0, 3, 0, 0]);
 });
-
-const interruptions: Readonly<Record<string, (flows: Schedules) => Schedules>> = {
-  nothing: (flows) => flows,
-  "a restart": (flows) => (flows.reopen(), flows),
-  "a snapshot": (flows) => {
-    const { options, sql, now, semantics } = copyOf(flows);
-    return Object.assign(new Schedules(options, sql), { now, semantics });
-  },
-};
-
-it.for(Object.entries(interruptions))(
-  "[J89] a run continues across the upgrade, with %s after each step",
-  { tags: "long" },
-  ([, interrupt]) => {
-    for (const upgradeAt of [0, 2, 4, 7, 12]) {
-      const keys = after(upgradeAt, jobRulesOf040);
-      let rows = after(upgradeAt, jobRulesOf040);
-      rows.semantics = rulesOf050;
-      for (const action of actions.slice(upgradeAt)) {
-        for (const flows of [keys, rows]) action(flows);
-        rows = interrupt(rows);
-        expect(seen(rows)).toEqual(seen(keys));
-      }
-    }
-  },
-);
 
 it("[J89] a firing that was planned before the upgrade applies once", () => {
   const flows = storeOf(jobRulesOf040).put();

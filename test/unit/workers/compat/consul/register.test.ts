@@ -3,29 +3,15 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { agentNode } from "../../../../../src/services/keys.ts";
 import { asRegistered } from "../../../../../src/services/checks/probes.ts";
-import { decodeInstance, encodeInstance } from "../../../../../src/services/records.ts";
-import { regionName } from "../../../../../src/support/brand.ts";
-import { utf8 } from "../../../../../src/support/bytes.ts";
 import { ConsulError } from "../../../../../workers/compat/consul/errors.ts";
-import { Fields, parsed } from "../../../../../workers/compat/consul/json.ts";
 import {
   callerOf,
   catalogCheckOf,
   checkOf,
-  serviceOf,
   truncated,
 } from "../../../../../workers/compat/consul/services/register-body.ts";
-import type { NewCheck, NewService } from "../../../../../workers/compat/consul/services/register-body.ts";
-
-const allowed = { allowPrivate: true, allowAddresses: true };
-const around = {
-  allowed,
-  node: agentNode,
-  region: regionName("weur"),
-  address: "192.0.2.1",
-};
-const fields = (value: unknown): Fields => new Fields(parsed(utf8(JSON.stringify(value))));
-const service = (value: unknown): NewService => serviceOf(fields(value), "Name", around);
+import type { NewCheck } from "../../../../../workers/compat/consul/services/register-body.ts";
+import { allowed, fields, service, ofCheck, one } from "./registration.ts";
 
 function check(value: object): NewCheck {
   const [only] = service({ Name: "web", Check: value }).checks;
@@ -137,73 +123,6 @@ describe("a check", () => {
 });
 
 describe("what a client sends", () => {
-  const names = [
-    "Name",
-    "ID",
-    "Tags",
-    "Address",
-    "Port",
-    "Meta",
-    "Weights",
-    "Check",
-    "Checks",
-    "TaggedAddresses",
-    "Kind",
-  ];
-  const ofCheck = ["TTL", "HTTP", "TCP", "Interval", "Timeout", "Status", "CheckID", "AliasService", "Header", "Args"];
-  const values = fc.oneof(
-    {
-      weight: 3,
-      arbitrary: fc.constantFrom<unknown>(
-        "web",
-        "10s",
-        "-1s",
-        "http://192.0.2.1/",
-        "h:80",
-        "passing",
-        "",
-        null,
-        0,
-        80,
-        -1,
-        1e9,
-        [],
-        {},
-      ),
-    },
-    { weight: 1, arbitrary: fc.jsonValue() },
-  );
-  const one = (fields: readonly string[]) => fc.dictionary(fc.constantFrom(...fields), values, { maxKeys: 6 });
-  const body = fc
-    .tuple(one(names), fc.option(one(ofCheck)), fc.array(one(ofCheck), { maxLength: 3 }))
-    .map(([own, Check, Checks]) => ({
-      Name: "web",
-      ...(Check === null ? {} : { Check }),
-      ...(Checks.length === 0 ? {} : { Checks }),
-      ...own,
-    }));
-
-  it("is a registration that can be stored, or a 400", { tags: "long" }, async () => {
-    let stored = 0;
-    await fc.assert(
-      fc.property(body, (sent) => {
-        let read: NewService;
-        try {
-          read = service(sent);
-        } catch (error) {
-          expect(error).toBeInstanceOf(ConsulError);
-          expect(error).toMatchObject({ status: 400 });
-          return;
-        }
-        const record = { ...read.record, checks: read.checks.map(({ definition }) => definition) };
-        expect(decodeInstance(encodeInstance(record))).toEqual(record);
-        stored += 1;
-      }),
-      { numRuns: 2000 },
-    );
-    expect(stored).toBeGreaterThan(0);
-  });
-
   it("is a check that can be stored, or a 400", async () => {
     const owner = { node: agentNode, instance: null, id: null, name: "check" };
     await fc.assert(

@@ -1,62 +1,13 @@
 /** Lists, copies and retries while new acceptors inherit many decisions. Times are virtual. */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { logTime } from "../../../../../src/support/brand.ts";
 import { encodeBatch } from "../../../../../src/store/commands/batch-codec.ts";
 import { forceSuccessor } from "../../../../../workers/features/decisions/acceptor-set/change.ts";
 import { decisionPage, type DecisionPage } from "../../../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { acceptorReport } from "../../../../../workers/features/backup/acceptor-report.ts";
-import { lower } from "../../../../support/lower-limits.ts";
-import { elsewhere, first, isOfType, load, type Call, type Deployment } from "../regions/deployment.ts";
-import { idAt, moveWhileListing, withDecisions } from "./many.ts";
-
-const isCopy = (call: Call): boolean => isOfType(call, "inherit") && call.message.includes('"kind":"decisions"');
-
-async function withPages(pages: number): Promise<Deployment> {
-  onTestFinished(lower({ messagePageRows: 4 }));
-  return withDecisions(4 * pages);
-}
-
-/** Changes the regions until the new set is chosen. The operator then leaves. */
-async function beginChange(deployment: Deployment): Promise<void> {
-  const request = { regions: elsewhere, epoch: 0, id: "operator" };
-  const gateway = deployment.gateway("wnam");
-  while ((await gateway.must("POST /regions", request)).json["state"] === "loading");
-}
-
-/** The new set has the log, and no page of decisions arrives. */
-async function stuck(): Promise<Deployment> {
-  const deployment = await withDecisions(3);
-  deployment.fate = (call) => (isCopy(call) ? "lost" : 0);
-  await beginChange(deployment);
-  return deployment;
-}
-
-it("[M21] [P12] each page is copied about once, and lists work meanwhile", { tags: "long" }, async () => {
-  const { lists, failed, copiesPerPage } = await moveWhileListing(await withPages(150), 600, elsewhere);
-  expect(copiesPerPage).toBeLessThan(1.2);
-  expect(lists.length).toBeGreaterThan(20);
-  expect(failed).toEqual([]);
-});
-
-it(
-  "[M21] the replicas finish a handover that fails more often than they retry in a row",
-  { tags: "long" },
-  async () => {
-    const deployment = await withPages(150);
-    const pagesOf = new Map<string, number>();
-    // Each replica loses every second page, at all three acceptors.
-    deployment.fate = (call) => {
-      if (!isCopy(call)) return 0;
-      const way = `${call.by} ${call.from} ${call.to.region}`;
-      const pages = (pagesOf.get(way) ?? 0) + 1;
-      pagesOf.set(way, pages);
-      return call.by === "gateway" || pages % 2 === 0 ? "lost" : 0;
-    };
-    await beginChange(deployment);
-    await deployment.pass(600_000);
-    expect(deployment.acceptorSql("weur").all("SELECT id FROM decisions WHERE id LIKE 'decision/%'")).toHaveLength(0);
-  },
-);
+import { first } from "../regions/deployment.ts";
+import { idAt, withDecisions } from "./many.ts";
+import { isCopy, withPages, beginChange, stuck } from "./handing-over.ts";
 
 it("[P12] a list has the decisions of both sets, also while one region of each is down", async () => {
   const deployment = await stuck();
@@ -76,32 +27,7 @@ it("[P12] a list says why it cannot work during a handover", async () => {
   expect(json["detail"]).toContain("from before the change of regions");
 });
 
-it("[M21] a busy gateway tries a stuck handover ever less often, and the console warns", { tags: "long" }, async () => {
-  const deployment = await stuck();
-  const gateway = deployment.gateway("enam");
-  const stop = load(deployment, async () => gateway.start("GET /decisions"), 2_000);
-  await deployment.pass(120_000);
-  const calls = await deployment.callsOf(async () => deployment.pass(120_000));
-  await stop();
-  const tries = calls.filter((call) => isCopy(call) && call.by === "gateway" && call.to.region === "oc");
-  expect(tries.length).toBeOneOf([1, 2]);
-  expect((await gateway.must("GET /attention")).text).toContain("have not inherited all votes");
-});
-
-it("[M21] a watching replica continues the handover when its driver dies", { tags: "long" }, async () => {
-  const deployment = await withPages(300);
-  deployment.fate = (call) => (isCopy(call) && call.by === "gateway" ? "lost" : 0);
-  await beginChange(deployment);
-  await deployment.pass(10_000);
-  const calls = await deployment.callsOf(async () => deployment.pass(3_000));
-  const drivers = new Set(calls.filter(isCopy).map(({ from }) => from));
-  expect(drivers.size).toBe(1);
-  deployment.fate = ({ by, from }) => (by === "replica" && drivers.has(from) ? "lost" : 0);
-  await deployment.pass(90_000);
-  expect(deployment.acceptorSql("weur").all("SELECT id FROM decisions WHERE id LIKE 'decision/%'")).toHaveLength(0);
-});
-
-it("[P12] pages during a handover are complete although each old acceptor has gaps", { tags: "long" }, async () => {
+it("[P12] pages during a handover are complete although each old acceptor has gaps", async () => {
   const deployment = await withPages(10);
   const ids = Array.from({ length: 40 }, (_, at) => idAt(at));
   for (const [at, id] of ids.entries())

@@ -1,6 +1,5 @@
 /** Concurrent reads of decisions at one gateway. */
 import { expect, it } from "vitest";
-import { limits } from "../../../../../src/support/limits.ts";
 import { Memory } from "../../../../../workers/replica-client/memory.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
@@ -18,18 +17,6 @@ it.each(["no region", "weur"])("[R17] reads share calls while %s hangs, and each
     expect(results).toEqual(ids.map((id) => (decided.includes(id) ? id : 404)));
   });
   expect(calls.length).toBeLessThanOrEqual(15);
-});
-
-it("[R17] shared reads of the largest values start no ballot", { tags: "long" }, async () => {
-  const { deployment, gateway } = await warmed();
-  const writer = deployment.gateway("enam");
-  const ids = idsOf(25);
-  for (const id of ids) await writer.must(`PUT /decisions/${id}`, "x".repeat(limits.requests.decisionValueBytes));
-  const calls = await deployment.callsOf(async () => {
-    const responses = await deployment.until(Promise.all(ids.map(async (id) => gateway.start(`GET /decisions/${id}`))));
-    expect(responses.map(({ status }) => status)).toEqual(ids.map(() => 200));
-  });
-  expect(calls.filter(({ message }) => message.includes("prepare"))).toEqual([]);
 });
 
 it("[R16] [Z2] each shared read is permitted by its own token", async () => {

@@ -154,7 +154,7 @@ describe("[Z17] an exchanged secret", () => {
     expect(await codeFrom(async () => exchange(await sign()))).toBe("forbidden");
   });
 
-  it("is issued 200 times at once, and then twice a second", { tags: "long" }, async () => {
+  it("is issued 200 times at once, and then twice a second", async () => {
     const { synod, sign, exchange } = await trusting();
     const jwt = await sign();
     for (let n = 0; n < 200; n += 1) await exchange(jwt);
@@ -224,7 +224,7 @@ describe("[Z17] a JWT", () => {
     expect(await codeFrom(() => exchange(jwt, { name: "third" }))).toBe("unauthorized");
   });
 
-  it("fits a trust beyond the first page of large ones", { tags: "long" }, async () => {
+  it("fits a trust beyond the first page of large ones", async () => {
     const { synod, trust, sign, exchange } = await trusting();
     const filler = Array.from({ length: 100 }, (_, n) => `${n}`.padEnd(512, "x"));
     const tokens = [];

@@ -116,11 +116,3 @@ describe("[Z18] a namespace", () => {
     expect([...(await namespaceRecords(synod.root)).keys()]).toEqual(["billing", "shop"]);
   });
 });
-
-it("the list has all namespaces, beyond one page", { tags: "long" }, async () => {
-  const synod = new Deployment();
-  const names = Array.from({ length: 1001 }, (_, n) => `n${1000 + n}`);
-  for (const name of names) await addNamespace(synod.root, name);
-  await synod.create();
-  expect([...(await namespaceRecords(synod.root)).keys()]).toEqual(names);
-});

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { expect, it } from "vitest";
-import { Gateway } from "../../../support/gateway/permissions.ts";
+import { Gateway } from "../../support/gateway/permissions.ts";
 
 const [instances, outputBytes, valueBytes, streams] = [100, 4000, 400_000, 10];
 

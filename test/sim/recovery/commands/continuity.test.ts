@@ -1,7 +1,7 @@
 /** A directory with the backups of several histories, and the API tokens that a restore brings back. */
 import { readdirSync, rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { advisedIn, refusal, setUp } from "./operator.ts";
+import { advisedIn, refusal, setUp } from "../../../unit/backup/operator.ts";
 
 const repair = "restore b --all --backup before-loss --replace --other-history --jobs pause";
 

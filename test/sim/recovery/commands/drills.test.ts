@@ -1,7 +1,7 @@
 /** An operator in a disaster types `synod restore DIR`, and then only what each message advises. */
 import { Readable } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { advisedIn, setUp } from "./operator.ts";
+import { advisedIn, setUp } from "../../../unit/backup/operator.ts";
 
 const tenants = ["blog", "default", "shop"];
 

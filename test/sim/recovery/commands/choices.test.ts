@@ -2,11 +2,11 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { backupName } from "../../../src/backup/archive.ts";
-import { encodeManifest } from "../../../src/backup/manifest.ts";
-import { finishedManifest } from "../../../src/backup/read.ts";
-import { directoryArchive } from "../../../src/cli/backup/directory.ts";
-import { advisedIn, isChange, refusal, setUp, type Kill } from "./operator.ts";
+import { backupName } from "../../../../src/backup/archive.ts";
+import { encodeManifest } from "../../../../src/backup/manifest.ts";
+import { finishedManifest } from "../../../../src/backup/read.ts";
+import { directoryArchive } from "../../../../src/cli/backup/directory.ts";
+import { advisedIn, isChange, refusal, setUp, type Kill } from "../../../unit/backup/operator.ts";
 
 const foldersIn = (directory: string): readonly string[] => readdirSync(directory).filter((name) => name[0] !== ".");
 

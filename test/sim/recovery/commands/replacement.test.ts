@@ -1,7 +1,7 @@
 /** What `synod restore --replace` saves and says before it drops data. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { advisedIn, isChange, refusal, setUp, type Kill } from "./operator.ts";
+import { advisedIn, isChange, refusal, setUp, type Kill } from "../../../unit/backup/operator.ts";
 
 /** The directory `b` has a backup of the namespace `n` with the value `old`. The namespace has the value `new`. */
 async function withBackup() {

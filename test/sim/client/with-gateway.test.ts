@@ -2,8 +2,8 @@
 import { afterAll, describe, expect, it, vi } from "vitest";
 import type { Synod } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
-import { deployment, pause, type Network } from "./deployment.ts";
-import { problemOf, useVirtualTime, within } from "./scripted-server.ts";
+import { deployment, pause, type Network } from "../../unit/client/deployment.ts";
+import { problemOf, useVirtualTime, within } from "../../unit/client/scripted-server.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());

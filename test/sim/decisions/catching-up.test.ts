@@ -1,11 +1,11 @@
 /** A region gets the decisions that it has missed (SPEC P10). Times are virtual. */
 import { expect, it } from "vitest";
-import { decisionSubject } from "../../../../../src/paxos/messages.ts";
-import { BacklogStorage } from "../../../../../workers/adapters/backlog-storage.ts";
-import { decisionPage, loadDecisions } from "../../../../../workers/features/decisions/acceptor-set/transfer.ts";
-import { AcceptorExecutor } from "../../../../../workers/objects/acceptor/acceptor-executor.ts";
-import { BacklogWorker } from "../../../../../workers/objects/acceptor/backlog-worker.ts";
-import { NodeSql } from "../../../../support/node-sql.ts";
+import { decisionSubject } from "../../../src/paxos/messages.ts";
+import { BacklogStorage } from "../../../workers/adapters/backlog-storage.ts";
+import { decisionPage, loadDecisions } from "../../../workers/features/decisions/acceptor-set/transfer.ts";
+import { AcceptorExecutor } from "../../../workers/objects/acceptor/acceptor-executor.ts";
+import { BacklogWorker } from "../../../workers/objects/acceptor/backlog-worker.ts";
+import { NodeSql } from "../../support/node-sql.ts";
 import {
   asksForVote,
   first,
@@ -14,8 +14,8 @@ import {
   isOfType,
   type Deployment,
   type Gateway,
-} from "../regions/deployment.ts";
-import { decideEach, idsOf, votesIn, warmed } from "./observing.ts";
+} from "../../unit/workers/features/regions/deployment.ts";
+import { decideEach, idsOf, votesIn, warmed } from "../../unit/workers/features/decisions/observing.ts";
 
 const isWarnedOf = async (gateway: Gateway, region: string): Promise<boolean> =>
   (await gateway.must("GET /attention")).text.includes(`${region} has missed decisions`);

@@ -1,11 +1,11 @@
 /** A recovery among several histories: after all regions were lost, or with the backups of another deployment. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { encodeManifest } from "../../../src/backup/manifest.ts";
-import { finishedManifest } from "../../../src/backup/read.ts";
-import { directoryArchive } from "../../../src/cli/backup/directory.ts";
-import { first } from "../workers/features/regions/deployment.ts";
-import { advisedIn, setUp } from "./operator.ts";
+import { encodeManifest } from "../../../../src/backup/manifest.ts";
+import { finishedManifest } from "../../../../src/backup/read.ts";
+import { directoryArchive } from "../../../../src/cli/backup/directory.ts";
+import { first } from "../../../unit/workers/features/regions/deployment.ts";
+import { advisedIn, setUp } from "../../../unit/backup/operator.ts";
 
 function withHistories() {
   const operator = setUp();
@@ -76,59 +76,55 @@ describe("the history in a backup", { timeout: 300_000 }, () => {
     const { put, backUp } = withHistories();
     await put("old");
     const fieldsOf = (path: string | URL) => Object.keys(JSON.parse(readFileSync(path, "utf8")) as object);
-    const released = fieldsOf(new URL("fixtures/format-1/manifest.json", import.meta.url));
+    const released = fieldsOf(new URL("../../../unit/backup/fixtures/format-1/manifest.json", import.meta.url));
     expect(fieldsOf(`b/n/${(await backUp()).name}/manifest.json`)).toEqual(released);
   });
 });
 
-describe.each([false, true])(
-  "after all regions were lost (old backup: %s)",
-  { tags: "long", timeout: 300_000 },
-  (isOld) => {
-    it("[Y16] a recovery fails if clients have overtaken the backup's revision, and its advice works", async () => {
-      const { http, must, wipe, put, backUp, refuses } = withHistories();
-      await put("old\u0000\u0001");
-      const { name } = await backUp("b", isOld);
-      await put("later");
+describe.each([false, true])("after all regions were lost (old backup: %s)", (isOld) => {
+  it("[Y16] a recovery fails if clients have overtaken the backup's revision, and its advice works", async () => {
+    const { http, must, wipe, put, backUp, refuses } = withHistories();
+    await put("old\u0000\u0001");
+    const { name } = await backUp("b", isOld);
+    await put("later");
+    await must("recover b --yes");
+    wipe();
+    await put("new", 3);
+    const advice = await refuses(name);
+    expect(await http("GET n/kv/k")).toBe("new");
+    await must(advice);
+    expect([await http("GET n/kv/k"), readdirSync("synod-replaced/n").length]).toEqual(["old\u0000\u0001", 1]);
+    await must("recover b");
+  });
+
+  it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
+    const { http, run, must, wipe, backUp, refuses } = withHistories();
+    for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
+    const { name } = await backUp("b", isOld);
+    await must("recover b");
+    wipe();
+    await http(`PUT n/decisions/${id}`, "eve");
+    // Y6: the restore fails at its end, because `saved` keeps its new value.
+    if (id === "saved") expect((await run(await refuses(name))).code).toBe(1);
+    else await must("recover b --yes");
+    expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
+    await must("recover b");
+  });
+
+  it("[Y16] one directory serves through further losses", async () => {
+    const { lost, http, must, wipe, put, backUp } = withHistories();
+    for (const [round, regions] of [first, lost, first].entries()) {
+      await put(`v${round}`);
+      await backUp("b", isOld && round === 0);
+      wipe(regions);
       await must("recover b --yes");
-      wipe();
-      await put("new", 3);
-      const advice = await refuses(name);
-      expect(await http("GET n/kv/k")).toBe("new");
-      await must(advice);
-      expect([await http("GET n/kv/k"), readdirSync("synod-replaced/n").length]).toEqual(["old\u0000\u0001", 1]);
+      expect(await http("GET n/kv/k")).toBe(`v${round}`);
       await must("recover b");
-    });
+    }
+  });
+});
 
-    it.each(["saved", "other"])("[Y16] a backup with only decisions counts after a proposal for %s", async (id) => {
-      const { http, run, must, wipe, backUp, refuses } = withHistories();
-      for (const one of ["saved", "second"]) await http(`PUT n/decisions/${one}`, "ada");
-      const { name } = await backUp("b", isOld);
-      await must("recover b");
-      wipe();
-      await http(`PUT n/decisions/${id}`, "eve");
-      // Y6: the restore fails at its end, because `saved` keeps its new value.
-      if (id === "saved") expect((await run(await refuses(name))).code).toBe(1);
-      else await must("recover b --yes");
-      expect(await http("PUT n/decisions/second", "eve")).toContain('"ada"');
-      await must("recover b");
-    });
-
-    it("[Y16] one directory serves through further losses", async () => {
-      const { lost, http, must, wipe, put, backUp } = withHistories();
-      for (const [round, regions] of [first, lost, first].entries()) {
-        await put(`v${round}`);
-        await backUp("b", isOld && round === 0);
-        wipe(regions);
-        await must("recover b --yes");
-        expect(await http("GET n/kv/k")).toBe(`v${round}`);
-        await must("recover b");
-      }
-    });
-  },
-);
-
-describe("a backup without a history", { tags: "long", timeout: 300_000 }, () => {
+describe("a backup without a history", () => {
   it.each(["key", "compacted key", "job"])("[Y16] is not passed over if the namespace lacks its %s", async (lacked) => {
     const { http, must, wipe, put, post, backUp, refuses } = withHistories();
     await put("written at each start");
@@ -181,7 +177,7 @@ describe("a backup without a history", { tags: "long", timeout: 300_000 }, () =>
   });
 });
 
-describe("a recovery", { tags: "long", timeout: 300_000 }, () => {
+describe("a recovery", () => {
   it.each([1, 5])(
     "[Y16] does not choose between a backup and another history's survivor of %i writes",
     async (writes) => {

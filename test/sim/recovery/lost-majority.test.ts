@@ -1,8 +1,8 @@
 /** When errors and warnings advise `synod recover`, in virtual time. */
 import { describe, expect, it, vi } from "vitest";
-import { logFailure } from "../../../../../workers/adapters/refused-calls.ts";
-import { Pipeline } from "../../../../../workers/features/keys/routes/pipeline.ts";
-import { initialized, type Deployment, type Gateway } from "./deployment.ts";
+import { logFailure } from "../../../workers/adapters/refused-calls.ts";
+import { Pipeline } from "../../../workers/features/keys/routes/pipeline.ts";
+import { initialized, type Deployment, type Gateway } from "../../unit/workers/features/regions/deployment.ts";
 
 const others = ["enam", "weur"];
 const puts = { operations: ["a", "b"].map((key) => ({ put: { key, value: "" } })) };

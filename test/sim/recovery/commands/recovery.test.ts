@@ -2,10 +2,10 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { addNamespace } from "../../../workers/features/tokens/namespaces.ts";
-import { votePage } from "../../../workers/features/decisions/acceptor-set/transfer.ts";
-import { first, five } from "../workers/features/regions/deployment.ts";
-import { advisedIn, isChange, setUp, type Kill } from "./operator.ts";
+import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
+import { votePage } from "../../../../workers/features/decisions/acceptor-set/transfer.ts";
+import { first, five } from "../../../unit/workers/features/regions/deployment.ts";
+import { advisedIn, isChange, setUp, type Kill } from "../../../unit/backup/operator.ts";
 
 describe("a recovery", { timeout: 300_000 }, () => {
   it.each([

@@ -3,11 +3,11 @@ import fs, { cpSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Readable } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { timeOfBackup } from "../../../src/backup/archive.ts";
-import { writeBackup } from "../../../src/backup/write.ts";
-import { directoryArchive } from "../../../src/cli/backup/directory.ts";
-import { first, five } from "../workers/features/regions/deployment.ts";
-import { isChange, setUp, type Kill } from "./operator.ts";
+import { timeOfBackup } from "../../../../src/backup/archive.ts";
+import { writeBackup } from "../../../../src/backup/write.ts";
+import { directoryArchive } from "../../../../src/cli/backup/directory.ts";
+import { first, five } from "../../../unit/workers/features/regions/deployment.ts";
+import { isChange, setUp, type Kill } from "../../../unit/backup/operator.ts";
 
 /** The tests may run as root, whom no mode stops. */
 function makeReadOnly(...paths: readonly string[]): void {

@@ -4,9 +4,10 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Synod, SynodError, op } from "../../../src/client/index.ts";
 import { Transport } from "../../../src/client/transport/transport.ts";
 import { sharingLimits } from "../../../src/support/limits/sharing.ts";
-import { forever, Queue } from "./scripted-queue.ts";
-import { refuse, scripted, ScriptedServer, silent, slow } from "./scripted-server.ts";
-import { useVirtualTime, within, written, type Received, type Script } from "./scripted-server.ts";
+import { lower } from "../../support/lower-limits.ts";
+import { forever, Queue } from "../../unit/client/scripted-queue.ts";
+import { refuse, scripted, ScriptedServer, silent, slow } from "../../unit/client/scripted-server.ts";
+import { useVirtualTime, within, written, type Received, type Script } from "../../unit/client/scripted-server.ts";
 
 useVirtualTime();
 
@@ -20,6 +21,18 @@ const [medium, large, huge] = [4 * KiB, 60 * KiB, windowSize / 2].map((size) => 
   string,
 ];
 
+/**
+ * Divides the client's limits of size by 32, and so the speed of a `BusyServer`. A burst then needs as many requests and
+ * as much virtual time as before, but the test copies far fewer bytes.
+ * @returns `value`, shortened by the same factor.
+ */
+function scaleDown(value: string): string {
+  const factor = 32;
+  const names = ["windowSize", "callRoom", "requestRoom", "callCharacters", "requestCharacters"] as const;
+  onTestFinished(lower(Object.fromEntries(names.map((name) => [name, sharingLimits[name] / factor]))));
+  return value.slice(0, value.length / factor);
+}
+
 const listIn = ({ body }: Received): readonly { readonly put?: { readonly key: string } }[] | undefined => {
   const { operations, jobs, proposals } = body as Readonly<Record<string, never[] | undefined>>;
   return operations ?? jobs ?? proposals;
@@ -32,7 +45,7 @@ const keysAt = ({ requests }: ScriptedServer): readonly string[] =>
 const success = { ...written, id: "q:1-0", value: "", yours: true, acceptors: [], succeeded: true };
 const serve: Script = (request) => ({ ...success, results: listIn(request)?.map(() => success) ?? [] });
 
-/** Handles one request after the other, at 2 MiB a second. Records the most bytes that it had at once. */
+/** Handles one request after the other, at about one window a second. Records the most bytes that it had at once. */
 class BusyServer extends ScriptedServer {
   mostSize = 0;
   #size = 0;
@@ -42,7 +55,7 @@ class BusyServer extends ScriptedServer {
     const size = sizeOf(request);
     this.#size += size;
     this.mostSize = Math.max(this.mostSize, this.#size);
-    this.#freeAt = Math.max(this.#freeAt, request.at) + size / (2 * KiB);
+    this.#freeAt = Math.max(this.#freeAt, request.at) + size / (sharingLimits.windowSize / 1024);
     await slow(this.#freeAt - request.at, () => (this.#size -= size))(request, count);
     return serve(request, count);
   };
@@ -102,10 +115,11 @@ describe("[G40] a burst", () => {
   });
 
   it("that keeps coming faster than Synod works fails only as not-applied, and keeps Synod busy", async () => {
+    const value = scaleDown(huge.slice(0, 500 * KiB));
     const server = new BusyServer(silent, { timeout: 15 });
     const outcomes: Promise<string>[] = [];
     for (let at = 0; at < 200; at += 1) {
-      outcomes.push(outcomeOf(server.client.put(`k${at}`, huge.slice(0, 500 * KiB))));
+      outcomes.push(outcomeOf(server.client.put(`k${at}`, value)));
       await vi.advanceTimersByTimeAsync(100);
     }
     const all = (await within(15_000, Promise.all(outcomes))) as readonly string[];
@@ -115,26 +129,29 @@ describe("[G40] a burst", () => {
   });
 
   it.each([true, false])("with share: %s outlasts the default timeout while Synod answers", async (share) => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: undefined, share });
-    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, large));
+    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, value));
     await vi.advanceTimersByTimeAsync(20_000);
     // A later call does not wait for the rest of the burst.
-    expect(await within(2_000, outcomeOf(server.client.put("later", large)))).toBe("done");
+    expect(await within(2_000, outcomeOf(server.client.put("later", value)))).toBe("done");
     expect(await within(50_000, calls)).toEqual({ done: 2_000 });
   });
 
-  it.each<[string, (client: Synod, at: number) => Promise<unknown>]>([
-    ["decisions", async (client, at) => client.decide(`k${at}`, large)],
-    ["jobs", async (client) => client.enqueue("q", large)],
+  it.each<[string, (client: Synod, value: string, at: number) => Promise<unknown>]>([
+    ["decisions", async (client, value, at) => client.decide(`k${at}`, value)],
+    ["jobs", async (client, value) => client.enqueue("q", value)],
   ])("of %s outlasts the default timeout too", async (_, call) => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: undefined });
-    const calls = burst(1_000, async (at) => call(server.client, at));
+    const calls = burst(1_000, async (at) => call(server.client, value, at));
     expect(await within(40_000, calls)).toEqual({ done: 1_000 });
   });
 
   it("ends exactly at a timeout that the program has set, even if that is the default's", async () => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: 15 });
-    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, large));
+    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, value));
     expect(await within(15_001, calls)).toHaveProperty("deadline not-applied");
   });
 
@@ -147,21 +164,23 @@ describe("[G40] a burst", () => {
   });
 
   it("ends within the default timeout after Synod's last answer", async () => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: undefined });
-    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, large));
+    const calls = burst(2_000, async (at) => server.client.put(`k${at}`, value));
     await vi.advanceTimersByTimeAsync(20_000);
     server.script = silent;
     expect(await within(17_000, calls)).toHaveProperty("deadline not-applied");
   });
 
   it("that never ends is not queued for ever with the default timeout", async () => {
+    const value = scaleDown(huge.slice(0, 500 * KiB));
     const server = new BusyServer(silent, { timeout: undefined });
     const outcomes = new Set<string>();
     let [open, mostOpen] = [0, 0];
     // Ten calls begin in each second, and Synod serves four.
     for (let at = 0; at < 3_000; at += 1) {
       mostOpen = Math.max(mostOpen, (open += 1));
-      void outcomeOf(server.client.put(`k${at}`, huge.slice(0, 500 * KiB))).then((outcome) => {
+      void outcomeOf(server.client.put(`k${at}`, value)).then((outcome) => {
         outcomes.add(outcome);
         open -= 1;
       });
@@ -173,10 +192,11 @@ describe("[G40] a burst", () => {
   });
 
   it("outlasts further bursts, which overtake it", async () => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: undefined });
     const bursts: Promise<object>[] = [];
     for (const count of [800, 400, 400]) {
-      bursts.push(burst(count, async (at) => server.client.put(`k${at}`, large)));
+      bursts.push(burst(count, async (at) => server.client.put(`k${at}`, value)));
       await vi.advanceTimersByTimeAsync(10_000);
     }
     expect(await within(30_000, Promise.all(bursts))).toEqual([{ done: 800 }, { done: 400 }, { done: 400 }]);
@@ -191,20 +211,21 @@ describe("[G40] a burst", () => {
       return isLast && (refusals += 1) === 1 ? refuse(413, "too-large")(request, count) : busy(request, count);
     };
     // Without the JSON around it, this value belongs to another window.
-    const value = "x".repeat(sharingLimits.callCharacters);
+    const value = scaleDown("x".repeat(sharingLimits.callCharacters));
     const calls = burst(3_000, async (at) => server.client.decide(`k${at}`, value));
     expect(await within(40_000, calls)).toEqual({ done: 3_000 });
     expect(refusals).toBeGreaterThan(0);
   });
 
   it("gives a request that was sent no further time, although others succeed", async () => {
+    const value = scaleDown(large);
     const server = new BusyServer(silent, { timeout: undefined });
     const busy = server.script;
     server.script = async (request, count) =>
       (listIn(request)?.[0]?.put?.key === "unanswered" ? silent : busy)(request, count);
-    const unanswered = outcomeOf(server.client.put("unanswered", large));
+    const unanswered = outcomeOf(server.client.put("unanswered", value));
     await vi.advanceTimersByTimeAsync(200);
-    const others = burst(1_000, async (at) => server.client.put(`k${at}`, large));
+    const others = burst(1_000, async (at) => server.client.put(`k${at}`, value));
     expect(await within(15_000, unanswered)).toBe("deadline unknown");
     await within(30_000, others);
   });

@@ -5,8 +5,8 @@ import { httpTimeSource, regionsAt, SynodClock, usualPlatform } from "../../../s
 import { seededRandom } from "../../../src/support/random.ts";
 import { Device } from "../../support/time/device.ts";
 import { fibre, Network, type Delay } from "../../support/time/network.ts";
-import { refuse, scripted, useVirtualTime, within } from "./scripted-server.ts";
-import { TimeGateway } from "./time-gateway.ts";
+import { refuse, scripted, useVirtualTime, within } from "../../unit/client/scripted-server.ts";
+import { TimeGateway } from "../../unit/client/time-gateway.ts";
 
 type Send = (url: string) => Promise<Response>;
 type Readable = Pick<RunningClock, "now">;

@@ -7,7 +7,7 @@ import { bundleWorker } from "../../../src/launcher/bundle.ts";
 
 const repository = resolve(import.meta.dirname, "../../..");
 
-it("builds the document of a fresh checkout, and again only after a change", { tags: "long" }, async () => {
+it("builds the document of a fresh checkout, and again only after a change", async () => {
   const root = mkdtempSync(join(tmpdir(), "synod-checkout-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   for (const path of ["package.json", "scripts/api", "src", "workers"])
