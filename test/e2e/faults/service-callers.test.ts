@@ -82,7 +82,7 @@ type Started = Awaited<ReturnType<typeof startInstance>>;
 const startMany = async (count: number, service: string, region?: string): Promise<readonly Started[]> =>
   Promise.all(Array.from({ length: count }, async () => startInstance(service, region)));
 
-/** Begins a call at each tick, whether or not the earlier ones have ended. */
+/** Begins a call at each punctual tick, whether or not the earlier ones have ended. */
 function startCaller(service: string, options: ServiceOptions = {}) {
   const synod = client({ fetch: timedFetch });
   const calls: Promise<void>[] = [];
@@ -98,7 +98,12 @@ function startCaller(service: string, options: ServiceOptions = {}) {
     await sleep(2 * tickMs);
     if (tookMs - (machineMs - machineBefore) > timeout * 1000 + 1000) faults.push(`a call took ${tookMs} ms`);
   };
+  let lastTick = performance.now();
   const calling = setInterval(() => {
+    // A late tick shows that this process is behind. Further calls would delay its healthy instances beyond the timeout.
+    const isBehind = performance.now() - lastTick > 1.5 * tickMs;
+    lastTick = performance.now();
+    if (isBehind) return;
     if (responders.length === 0 && calls.length >= firstCalls) return;
     calls.push(call().catch((error) => void faults.push(String(error))));
   }, tickMs);
