@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createListener, type AddressInfo, type Server } from "node:net";
 import type { TestProject } from "vitest/node";
+import { provideProductBundle } from "./product-bundle.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
@@ -31,14 +32,16 @@ const behaviours = new Map<string, Behaviour>();
 const requests = new Map<string, { method: string; headers: IncomingMessage["headers"]; body: string }[]>();
 const listeners = new Map<number, Server>();
 
-export default async function setup({ provide }: TestProject): Promise<() => Promise<void>> {
+export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  const removeBundle = await provideProductBundle(project);
   const server = createServer((request, response) => void answer(request, response));
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);
   });
-  provide("checkedServer", `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  provide("checkerLong", process.env["SYNOD_CHECKER"] === "long");
+  project.provide("checkedServer", `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  project.provide("checkerLong", process.env["SYNOD_CHECKER"] === "long");
   return async () => {
+    removeBundle();
     for (const listener of listeners.values()) listener.close();
     server.closeAllConnections();
     await new Promise((resolve) => {
