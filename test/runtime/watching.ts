@@ -7,7 +7,7 @@ import type { Operation } from "../../src/store/shared/command.ts";
 import { userKey } from "../../src/store/shared/key-space.ts";
 import { askReplicas } from "../../workers/replica-client/stages.ts";
 import { ClientEnd, upgrade } from "./sockets.ts";
-import { get } from "./api.ts";
+import { get, send } from "./api.ts";
 import { contextWith } from "./contexts.ts";
 import { expectDeclaredEvent } from "./declared.ts";
 
@@ -149,6 +149,8 @@ export async function transact(ns: string, puts: Readonly<Record<string, string>
     },
   });
 }
+
+export const remove = async (ns: string, key: string): Promise<Response> => send("DELETE", `${ns}/kv/${key}`);
 
 export const compact = async (ns: string, at: number): Promise<number> =>
   carryOut(ns, { type: "compact", revision: revision(at) });

@@ -107,7 +107,7 @@ describe.concurrent("an HTTP check", () => {
     });
   });
 
-  it("changes its status after the configured number of results", { tags: "long" }, async () => {
+  it("changes its status after the configured number of results", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -122,7 +122,7 @@ describe.concurrent("an HTTP check", () => {
     expect((await asked(target)).length - before).toBeGreaterThanOrEqual(3);
   });
 
-  it("goes on after its Checker was evicted", { tags: "long" }, async () => {
+  it("goes on after its Checker was evicted", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -133,7 +133,7 @@ describe.concurrent("an HTTP check", () => {
     await untilStatus(ns, "critical");
   });
 
-  it("stops with its instance: no alarm, no row", { tags: "long" }, async () => {
+  it("stops with its instance: no alarm, no row", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -170,7 +170,7 @@ describe.concurrent("an HTTP check", () => {
     expect(await jsonIn(await get(`${ns}/status`))).not.toHaveProperty("checkers");
   });
 
-  it("removes its instance when that was critical for too long", { tags: "long" }, async () => {
+  it("removes its instance when that was critical for too long", async () => {
     const ns = freshNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
@@ -184,7 +184,7 @@ describe.concurrent("an HTTP check", () => {
 });
 
 describe.concurrent("a TCP check", () => {
-  it("passes while the port is open", { tags: "long" }, async () => {
+  it("passes while the port is open", async () => {
     const ns = freshNamespace();
     const port = await listen();
     const check = { kind: "tcp", host: "127.0.0.1", port, interval: 1 };
@@ -206,7 +206,7 @@ describe.concurrent("a check of another kind", () => {
     expect(await leftOf(ns)).toEqual({ alarm: null, tables: [] });
   });
 
-  it("that is plain removes its instance too, if it says so", { tags: "long" }, async () => {
+  it("that is plain removes its instance too, if it says so", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ kind: "plain", deregisterAfter: 2 }] });
     await until("it is gone", async () => ((await shownOf(ns)) === null ? true : null), 45_000);
@@ -256,7 +256,7 @@ async function costsOf(ns: string): Promise<Costs> {
 }
 
 describe.concurrent("the cost of checks with unchanged results", () => {
-  it("is one alarm for each round, no row, and few requests to a replica", { tags: "long" }, async () => {
+  it("is one alarm for each round, no row, and few requests to a replica", async () => {
     const ns = freshNamespace();
     const targets = Array.from({ length: 5 }, freshTarget);
     for (const target of targets) await steer(target, { status: 200, body: "" });

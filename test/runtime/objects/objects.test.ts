@@ -51,7 +51,7 @@ describe("an acceptor", () => {
     expect(await jsonIn(await put(`${ns}/decisions/colour`, "blue"))).toMatchObject({ value: "red", yours: false });
   });
 
-  it("has one row for each batch, and the counter in it", { tags: "long" }, async () => {
+  it("has one row for each batch, and the counter in it", async () => {
     const afterThreeWrites = async () => {
       const ns = freshNamespace();
       const counter = async () => JSON.stringify(await rows("ACCEPTOR", ns, "wnam", "SELECT counter FROM acceptor"));
@@ -92,18 +92,14 @@ describe("an acceptor", () => {
     expect(JSON.stringify((await jsonIn(await get(`${ns}/status`)))["warnings"])).toContain("weur");
   });
 
-  it(
-    "[F1] two of three that lost everything stop the namespace: nothing is chosen twice",
-    { tags: "long" },
-    async () => {
-      const ns = freshNamespace();
-      await put(`${ns}/decisions/colour`, "red");
-      await put(`${ns}/kv/a`, "1");
-      for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
-      expect((await put(`${ns}/decisions/shape`, "round")).status).toBe(503);
-      expect((await put(`${ns}/kv/a`, "2")).status).toBe(503);
-    },
-  );
+  it("[F1] two of three that lost everything stop the namespace: nothing is chosen twice", async () => {
+    const ns = freshNamespace();
+    await put(`${ns}/decisions/colour`, "red");
+    await put(`${ns}/kv/a`, "1");
+    for (const region of ["enam", "weur"]) await empty("ACCEPTOR", ns, region);
+    const refused = await Promise.all([put(`${ns}/decisions/shape`, "round"), put(`${ns}/kv/a`, "2")]);
+    expect(refused.map(({ status }) => status)).toEqual([503, 503]);
+  });
 
   it("[F5] whose rows were copied into another object retires there", async () => {
     const ns = freshNamespace();
@@ -139,7 +135,7 @@ describe("a replica", () => {
     expect((await get(`${ns}/kv/a`)).headers.get("etag")).toBe('"2"');
   });
 
-  it("[L9] writes keys behind their batches and is found whole after its end", { tags: "long" }, async () => {
+  it("[L9] writes keys behind their batches and is found whole after its end", async () => {
     const ns = freshNamespace();
     const operations = Array.from({ length: 1000 }, (_, n) => ({ put: { key: `k${n % 10}`, value: String(n) } }));
     expect((await postJson(`${ns}/batch`, { operations })).status).toBe(200);
@@ -233,7 +229,7 @@ describe("a replica", () => {
     }
   });
 
-  it("[E2] ends a lease by its alarm, even one that wakes it from nothing", { tags: "long" }, async () => {
+  it("[E2] ends a lease by its alarm, even one that wakes it from nothing", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/i1`, { address: "a", port: 1, ttl: 1 });
     await abortAllDurableObjects();

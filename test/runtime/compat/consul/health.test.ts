@@ -276,7 +276,7 @@ describe("a check with a TTL", () => {
     expect(await consul.json("health/checks/web")).toMatchObject([{ Status: "passing", Output: "back" }]);
   });
 
-  it("takes its service along after DeregisterCriticalServiceAfter", { tags: "long" }, async () => {
+  it("takes its service along after DeregisterCriticalServiceAfter", async () => {
     const consul = new Consul();
     const Check = { TTL: "1s", DeregisterCriticalServiceAfter: "1s", Status: "passing" };
     await consul.done("agent/service/register", { Name: "web", Check });

@@ -76,7 +76,7 @@ describe("a key", () => {
     expect(await pairAt(ns, "a")).toMatchObject({ ModifyIndex: 3, Flags: 2 });
   });
 
-  it("that many write at once is written by all of them", { tags: "long" }, async () => {
+  it("that many write at once is written by all of them", async () => {
     const ns = freshNamespace();
     const said = await Promise.all(
       Array.from({ length: 12 }, async (_, at) => consul("PUT", `${ns}/v1/kv/hot?flags=${at}`, `v${at}`)),
@@ -106,7 +106,7 @@ describe("cas", () => {
     expect(said.filter((one) => one === true)).toHaveLength(1);
   });
 
-  it("counts the increments of many clients on one key", { tags: "long" }, async () => {
+  it("counts the increments of many clients on one key", async () => {
     const ns = freshNamespace();
     await consul("PUT", `${ns}/v1/kv/count`, "0");
     const add = async (): Promise<void> => {
@@ -144,7 +144,7 @@ describe("a prefix", () => {
     }
   });
 
-  it("is put together from as many pages as it takes", { tags: "long" }, async () => {
+  it("is put together from as many pages as it takes", async () => {
     const ns = freshNamespace();
     const value = "v".repeat(400 * 1024);
     for (let at = 0; at < 4; at += 1) await consul("PUT", `${ns}/v1/kv/big/${at}?flags=${at}`, value);

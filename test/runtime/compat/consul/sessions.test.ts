@@ -224,7 +224,7 @@ describe("events", () => {
 });
 
 describe("many large events", () => {
-  it("are listed page by page, in their order", { tags: "long" }, async () => {
+  it("are listed page by page, in their order", async () => {
     const ns = freshNamespace();
     for (let at = 0; at < 100; at += 20) {
       const some = Array.from({ length: 20 }, async (_, more) =>

@@ -8,6 +8,9 @@ type Json = Readonly<Record<string, unknown>>;
 /** Text as etcd's JSON carries it. */
 export const b64 = (text: string): string => btoa(text);
 
+/** The range of all keys. */
+export const all = { key: "AA==", range_end: "AA==" };
+
 export const post = async (path: string, message: unknown = {}): Promise<Response> =>
   send("POST", path, { body: typeof message === "string" ? message : JSON.stringify(message) });
 
@@ -43,7 +46,8 @@ export async function etcdError(response: Response): Promise<readonly [status: n
 export class Lines {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
   readonly #writer: WritableStreamDefaultWriter<Uint8Array> | null;
-  #text = "";
+  readonly #lines: string[] = [];
+  #unfinishedLine = "";
 
   private constructor(response: Response, writer: WritableStreamDefaultWriter<Uint8Array> | null) {
     this.#reader = (response.body as ReadableStream<Uint8Array>).getReader();
@@ -74,15 +78,14 @@ export class Lines {
   /** The next line without the server's identity, or null at the end of the stream. */
   async next(): Promise<Json | null> {
     for (;;) {
-      const end = this.#text.indexOf("\n");
-      if (end >= 0) {
-        const line = this.#text.slice(0, end);
-        this.#text = this.#text.slice(end + 1);
-        return plain(JSON.parse(line)) as Json;
-      }
+      const line = this.#lines.shift();
+      if (line !== undefined) return plain(JSON.parse(line)) as Json;
       const { value, done } = await this.#reader.read();
       if (done) return null;
-      this.#text += new TextDecoder().decode(value);
+      // A line of megabytes arrives in hundreds of chunks, so only the new chunk is searched.
+      const [first = "", ...others] = new TextDecoder().decode(value).split("\n");
+      this.#lines.push(this.#unfinishedLine + first, ...others);
+      this.#unfinishedLine = this.#lines.pop() ?? "";
     }
   }
 

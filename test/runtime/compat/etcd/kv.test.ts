@@ -1,9 +1,8 @@
 /** etcd's keys and values through the real objects. Against the real etcd: `test/interop/etcd`. */
 import { describe, expect, it } from "vitest";
-import { freshNamespace, get, patiently, put, send, valueOf } from "../../api.ts";
-import { b64, etcd, etcdError, post } from "./client.ts";
+import { freshNamespace, get, put, send, valueOf } from "../../api.ts";
+import { all, b64, etcd, etcdError, post } from "./client.ts";
 
-const all = { key: "AA==", range_end: "AA==" };
 const header = (revision: number) => ({ revision: String(revision) });
 
 describe("a range", () => {
@@ -42,18 +41,6 @@ describe("a range", () => {
     const cut = await etcd(`${ns}/v3/kv/range`, { ...range, limit: "1050", sort_order: "DESCEND" });
     expect(cut).toMatchObject({ count: "1100", more: true });
     expect(cut["kvs"]).toHaveLength(1050);
-  });
-
-  it("is refused when it is larger than one answer may be", { tags: "long" }, async () => {
-    const ns = freshNamespace();
-    const value = new Uint8Array(512 * 1024);
-    for (let at = 0; at < 33; at += 1) {
-      const written = await patiently(async () => put(`${ns}/kv/${at}`, value, { "idempotency-key": `put-${at}` }));
-      expect(written.status).toBe(201);
-    }
-    const refused = await patiently(async () => post(`${ns}/v3/kv/range`, all));
-    expect(await etcdError(refused)).toEqual([429, 8, "grpc: received message larger than max (16777216)"]);
-    expect(await etcd(`${ns}/v3/kv/range`, { ...all, keys_only: true })).toMatchObject({ count: "33" });
   });
 });
 

@@ -81,7 +81,7 @@ describe("a watch with synod_once", () => {
     expect((await once(ns, from(3, { synod_resume: true, synod_ranges: [{ key: b64("b") }] })))[1]).toEqual(compacted);
   });
 
-  it("[I17] gets fragments until its first revision is complete", { tags: "long" }, async () => {
+  it("[I17] gets fragments until its first revision is complete", async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`a${at}`), value } }));
@@ -152,7 +152,7 @@ describe("a watch", () => {
     await watch.close();
   });
 
-  it("sends an oversized revision in one message, or in fragments", { tags: "long" }, async () => {
+  it("sends an oversized revision in one message, or in fragments", async () => {
     const ns = freshNamespace();
     const value = b64("v".repeat(160 * 1024));
     const puts = Array.from({ length: 5 }, (_, at) => ({ request_put: { key: b64(`k${at}`), value } }));
@@ -173,34 +173,6 @@ describe("a watch", () => {
     expect(second).not.toHaveProperty("fragment");
     expect([...(first["events"] as object[]), ...(second["events"] as object[])]).toEqual(told["events"]);
     await parts.close();
-  });
-
-  it("gets every event exactly once when it reads slowly", { tags: "long" }, async () => {
-    const ns = freshNamespace();
-    const create_request = { key: b64("k"), range_end: b64("l") };
-    const watch = await Lines.open(`${ns}/v3/watch`, { create_request }, { create_request });
-    await watch.result();
-    await watch.result();
-    const value = new Uint8Array(400 * 1024);
-    const count = 14;
-    for (let at = 0; at < count; at += 1) await put(`${ns}/kv/k${at}`, value);
-    const told = new Map<unknown, unknown[]>();
-    const most = (): number => Math.min(...[undefined, "1"].map((id) => told.get(id)?.length ?? 0));
-    while (most() < count) {
-      const { watch_id: id, events } = await watch.result();
-      const revisions = (events as { kv: { mod_revision: string } }[]).map(({ kv: { mod_revision: at } }) =>
-        Number(at),
-      );
-      told.set(id, [...(told.get(id) ?? []), ...revisions]);
-    }
-    const expected = Array.from({ length: count }, (_, at) => at + 2);
-    expect(told).toEqual(
-      new Map([
-        [undefined, expected],
-        ["1", expected],
-      ]),
-    );
-    await watch.close();
   });
 
   it.each([

@@ -1,44 +1,10 @@
 /** The routes of backups and restores, with real objects. */
-import { describe, expect, inject, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { expectProblem, freshNamespace, get, jsonIn, postJson, put, putJson, send, until, valueOf } from "../../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, put, putJson, send, until, valueOf } from "../../api.ts";
 import { createToken } from "../../tokens.ts";
 import { Socket, Stream } from "../../watching.ts";
-
-interface Page {
-  readonly revision: number;
-  readonly logTime: number;
-  readonly lines: readonly { readonly type: string }[];
-  readonly cursor: string | null;
-}
-
-async function backUp(ns: string, query = ""): Promise<Page> {
-  const first: Page = await (await get(`${ns}/backup${query}`)).json();
-  const lines = [...first.lines];
-  for (let { cursor } = first; cursor !== null;) {
-    const page: Page = await (await get(`${ns}/backup?cursor=${encodeURIComponent(cursor)}`)).json();
-    expect(page.revision).toBe(first.revision);
-    lines.push(...page.lines);
-    ({ cursor } = page);
-  }
-  return { ...first, lines };
-}
-
-const ndjson = (lines: readonly object[]) => ({
-  headers: { "content-type": "application/x-ndjson" },
-  body: lines.map((line) => `${JSON.stringify(line)}\n`).join(""),
-});
-const begin = async (ns: string, { revision, logTime }: Pick<Page, "revision" | "logTime">, replace = false) =>
-  putJson(`${ns}/restore/staged/r`, { revision, logTime, replace });
-const stage = async (ns: string, lines: readonly object[], page = 0) =>
-  send("PUT", `${ns}/restore/staged/r/pages/${page}`, ndjson(lines));
-const finish = async (ns: string, pages = 1) => postJson(`${ns}/restore/staged/r/finish`, { pages });
-
-async function restore(ns: string, backup: Page): Promise<number> {
-  const rows = backup.lines.filter(({ type }) => type !== "decision");
-  expect([(await begin(ns, backup, true)).status, (await stage(ns, rows)).status]).toEqual([200, 200]);
-  return Number((await jsonIn(await finish(ns)))["revision"]);
-}
+import { backUp, begin, ndjson, restore, stage, type Page } from "./requests.ts";
 
 const entry = { type: "key", key: "k", value: "v", createRevision: 2, modRevision: 2, version: 1 };
 const small = { revision: 2, logTime: 0 };
@@ -75,30 +41,6 @@ describe("a restore in place", () => {
     const revision = String(await restore(ns, backup));
     for (const response of [await waiting, await get(`${ns}/v1/kv/k?raw&index=3&wait=20s`)])
       expect([await response.text(), response.headers.get("x-consul-index")]).toEqual(["old", revision]);
-  });
-
-  it("starts the health checks of a namespace that had none", { tags: "long" }, async () => {
-    const [source, target, server] = [freshNamespace(), freshNamespace(), inject("checkedServer")];
-    const name = `restored-${crypto.randomUUID()}`;
-    const steer = async (status: number) =>
-      fetch(`${server}/control/${name}`, { method: "PUT", body: JSON.stringify({ status, body: "" }) });
-    await steer(200);
-    const instance = {
-      address: "10.0.0.1",
-      port: 80,
-      region: "wnam",
-      checks: [{ kind: "http", url: `${server}/${name}`, interval: 1 }],
-    };
-    expect(await (await putJson(`${source}/services/web/i1`, instance)).json()).not.toHaveProperty("code");
-    const statusIn = async (ns: string, status: string) =>
-      until(status, async () =>
-        (await jsonIn(await get(`${ns}/services/web/i1`)))["status"] === status ? true : null,
-      );
-    await statusIn(source, "passing");
-    await restore(target, await backUp(source));
-    await steer(500);
-    await statusIn(target, "critical");
-    for (const ns of [source, target]) await send("DELETE", `${ns}/services/web/i1`);
   });
 });
 
@@ -148,13 +90,6 @@ it("[Y8] a later page of another state than the first is refused", async () => {
     get(`${ns}/backup?cursor=${encodeURIComponent(btoa(JSON.stringify({ state: { ...state, ...changes }, next })))}`);
   for (const changes of [{ slot: 0 }, { revision: 2 }]) await expectProblem(await pageOf(changes), 409, "backup-gone");
   expect(await (await pageOf({})).json()).toMatchObject({ revision: 3 });
-});
-
-it("the largest value passes, also if JSON makes it six times as long", { tags: "long" }, async () => {
-  const [source, target] = [freshNamespace(), freshNamespace()];
-  await put(`${source}/kv/k`, new Uint8Array(limits.requests.valueBytes));
-  await restore(target, await backUp(source));
-  expect((await (await get(`${target}/kv/k`)).bytes()).length).toBe(limits.requests.valueBytes);
 });
 
 describe("wrong uses", () => {

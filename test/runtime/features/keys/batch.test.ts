@@ -61,7 +61,7 @@ describe("POST /batch", () => {
     expect(read[1]?.problem).not.toHaveProperty("outcome");
   });
 
-  it("carries a thousand operations out", { tags: "long" }, async () => {
+  it("carries a thousand operations out", async () => {
     const ns = freshNamespace();
     const many = Array.from({ length: 1000 }, (_, index) => putOf(`k${index}`));
     const results = await resultsOf(await batch(ns, many));

@@ -1,17 +1,6 @@
 /** Tests transactions through the real objects: comparisons, atomicity, and results in the format of `/kv`. */
 import { describe, expect, it } from "vitest";
-import {
-  expectProblem,
-  freshNamespace,
-  get,
-  jsonIn,
-  postJson,
-  problemIn,
-  put,
-  send,
-  until,
-  valueOf,
-} from "../../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, put, send, valueOf } from "../../api.ts";
 
 const txn = async (ns: string, body: unknown, headers: Readonly<Record<string, string>> = {}, query = "") =>
   postJson(`${ns}/txn${query}`, body, headers);
@@ -299,29 +288,4 @@ describe("a transaction that is not understood changes nothing:", () => {
     await expectProblem(await txn(ns, writing), 413, "result-too-large", "not-applied");
     expect((await get(`${ns}/kv/d`)).status).toBe(404);
   });
-});
-
-describe("transactions that read much at the same moment", () => {
-  it(
-    "[X6] can be sent again under their keys, when there was no room for all of their answers",
-    { tags: "long" },
-    async () => {
-      const ns = freshNamespace();
-      const value = "x".repeat(500_000);
-      for (const key of ["a", "b"]) await put(`${ns}/kv/${key}`, value);
-      const read = async (index: number): Promise<Response> => {
-        const then = [{ get: { key: "a" } }, { get: { key: "b" } }, putOf(`n${index}`)];
-        return txn(ns, { then }, { "idempotency-key": `k${index}` });
-      };
-      const ended = await Promise.all(
-        Array.from({ length: 12 }, async (_, index) =>
-          until(`transaction ${index} is carried out`, async () => {
-            const { status } = await read(index);
-            return status === 200 || status === 409 ? status : null;
-          }),
-        ),
-      );
-      expect(ended).toHaveLength(12);
-    },
-  );
 });

@@ -91,7 +91,7 @@ describe("a lease", () => {
     expect((await get(`${ns}/kv/a`)).status).toBe(200);
   });
 
-  it("ends with its keys when it is not renewed", { tags: "long" }, async () => {
+  it("ends with its keys when it is not renewed", async () => {
     const ns = freshNamespace();
     await grant(ns, { ttl: 2, id: "7" });
     await put(`${ns}/kv/a?lease=7`, "x");

@@ -2,30 +2,9 @@
 import { exports } from "cloudflare:workers";
 import { describe, expect, it } from "vitest";
 import { handedOver } from "../../../../workers/http/responses/handover.ts";
-import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, send, until } from "../../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, postJson, problemIn, send } from "../../api.ts";
 import { contextWith } from "../../contexts.ts";
-
-const lock = (ns: string): string => `${ns}/locks/deploy`;
-
-async function taken(response: Response): Promise<number> {
-  expect(response.status).toBe(201);
-  return Number((await jsonIn(response))["token"]);
-}
-
-const take = async (ns: string, body: object = { ttl: 60 }): Promise<number> => taken(await postJson(lock(ns), body));
-const release = async (ns: string, token: number): Promise<Response> => send("DELETE", `${lock(ns)}/${token}`);
-
-interface Shown {
-  readonly holder: { readonly token: number; readonly owner: string | null } | null;
-  readonly waiting: readonly { readonly token: number; readonly owner: string | null }[];
-}
-const shown = async (ns: string): Promise<Shown> => (await get(lock(ns))).json();
-
-const untilWaiting = async (ns: string, count: number): Promise<Shown> =>
-  until(`${count} wait`, async () => {
-    const now = await shown(ns);
-    return now.waiting.length === count ? now : null;
-  });
+import { lock, release, shown, take, taken, untilWaiting } from "./requests.ts";
 
 /** A request that its client may abandon. */
 const waitingFor = async (
@@ -104,20 +83,6 @@ describe("POST /locks/{name}", () => {
     const next = await postJson(lock(ns), { ttl: 60, wait: 20 });
     expect(await taken(next)).toBeGreaterThan(token);
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
-  });
-
-  it("keeps a place alive that waits longer than it lives", { tags: "long" }, async () => {
-    const ns = freshNamespace();
-    const token = await take(ns, { ttl: 60 });
-    const waiting = postJson(lock(ns), { ttl: 1, wait: 30 });
-    const before = await untilWaiting(ns, 1);
-    // Twice its lifetime without renewals.
-    await new Promise((resolve) => {
-      setTimeout(resolve, 3_000);
-    });
-    expect((await shown(ns)).waiting).toEqual([{ ...before.waiting[0], remaining: expect.any(Number) as number }]);
-    await release(ns, token);
-    expect(await taken(await waiting)).toBe(before.waiting[0]?.token);
   });
 
   it("[K1] gives tokens that only grow, also after the lock was gone", async () => {
@@ -227,19 +192,6 @@ describe("a lock that is held", () => {
     expect([released.status, await jsonIn(released)]).toEqual([200, { name: "deploy", token, released: true }]);
     expect(await jsonIn(await release(ns, token))).toMatchObject({ released: false });
     await expectProblem(await send("PUT", `${lock(ns)}/${token}`), 404, "lock-not-found", "not-applied");
-  });
-
-  it("lives as long as it renews", { tags: "long" }, async () => {
-    const ns = freshNamespace();
-    const token = await take(ns, { ttl: 2 });
-    for (const end = Date.now() + 5_000; Date.now() < end;) {
-      expect((await send("PUT", `${lock(ns)}/${token}`)).status).toBe(200);
-      await new Promise((resolve) => {
-        setTimeout(resolve, 500);
-      });
-    }
-    expect(await shown(ns)).toMatchObject({ holder: { token } });
-    await until("it ends", async () => ((await shown(ns)).holder === null ? true : null));
   });
 
   it("has a name of any bytes, and is not another's", async () => {

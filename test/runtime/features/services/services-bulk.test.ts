@@ -1,8 +1,8 @@
 /** Tests bulk requests for instances through the real objects: the result of each, and the cost. */
 import { describe, expect, it } from "vitest";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, putJson, statusOf } from "../../api.ts";
+import { instance } from "./instance.ts";
 
-const instance = { address: "10.0.0.1", port: 8080, ttl: 600 };
 type Results = readonly Readonly<Record<string, unknown>>[];
 
 async function bulk(ns: string, body: object, headers = {}): Promise<Readonly<Record<string, Results>>> {
@@ -156,7 +156,7 @@ describe("POST /services", () => {
     await expectProblem(await postJson("/services", { register }), 413, "body-too-large", "not-applied");
   });
 
-  it("takes 1,000 instances in one slot, and their renewals in one", { tags: "long" }, async () => {
+  it("takes 1,000 instances in one slot, and their renewals in one", async () => {
     const ns = freshNamespace();
     await putJson(`${ns}/services/web/first`, instance);
     const refs = Array.from({ length: 1000 }, (_, i) => ({ service: `s${i % 10}`, instance: `i${i}` }));

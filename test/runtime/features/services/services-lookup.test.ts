@@ -1,8 +1,7 @@
 /** Looking up services through the real objects: order, filters, caches, pages, and waiting for a change. */
 import { describe, expect, it } from "vitest";
-import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, putJson, send } from "../../api.ts";
-
-const instance = { address: "10.0.0.1", port: 8080, ttl: 600 };
+import { expectProblem, freshNamespace, get, jsonIn, postJson, putJson, send } from "../../api.ts";
+import { instance } from "./instance.ts";
 
 async function found(path: string): Promise<readonly string[]> {
   const response = await get(path);
@@ -145,31 +144,4 @@ describe("GET /services/{service}?index=&wait=", () => {
     expect(body["index"]).toBe(body["revision"]);
     expect(body["index"]).toBe(9);
   });
-
-  it(
-    "holds 1,000 clients of two services at one replica, and wakes those of the one that changed, once",
-    { tags: "long" },
-    async () => {
-      const ns = freshNamespace();
-      await putJson(`${ns}/services/web/w1`, instance);
-      await putJson(`${ns}/services/api/a1`, instance);
-      const answered = { web: 0, api: 0 };
-      const wait = async (service: "web" | "api", index: number) => {
-        const response = await patiently(async () =>
-          get(`${ns}/services/${service}?index=${index}&wait=60&consistency=local`),
-        );
-        answered[service] += 1;
-        return jsonIn(response);
-      };
-      const web = Array.from({ length: 500 }, async () => wait("web", 2));
-      const api = Array.from({ length: 500 }, async () => wait("api", 3));
-      for (let i = 0; i < 3; i += 1) await patiently(async () => putJson(`${ns}/services/other/o${i}`, instance));
-      expect(answered).toEqual({ web: 0, api: 0 });
-      await patiently(async () => putJson(`${ns}/services/web/w2`, instance));
-      for (const body of await Promise.all(web)) expect(body).toMatchObject({ index: 7, instances: { length: 2 } });
-      expect(answered).toEqual({ web: 500, api: 0 });
-      await patiently(async () => send("DELETE", `${ns}/services/api/a1`));
-      for (const body of await Promise.all(api)) expect(body).toMatchObject({ index: 8, instances: [] });
-    },
-  );
 });

@@ -92,14 +92,14 @@ it("[O3] beyond the quota every API refuses new data, and everything else goes o
   await compactUntilWritable(ns);
 });
 
-it("[O5] jobs count, and deleting them frees their space", { tags: "long" }, async () => {
+it("[O5] jobs count, and deleting them frees their space", async () => {
   const ns = await limited();
   await fill(async () => postJson(`${ns}/queues/q/jobs`, { jobs: [{ data: "x".repeat(50_000) }] }));
   expect((await send("DELETE", `${ns}/queues/q`)).status).toBe(200);
   await compactUntilWritable(ns);
 });
 
-it("[J60] stacks count, and beyond the quota a failure is stored without its stack", { tags: "long" }, async () => {
+it("[J60] stacks count, and beyond the quota a failure is stored without its stack", async () => {
   const ns = await limited();
   await putJson(`${ns}/queues/q`, { lease: 600 });
   await postJson(`${ns}/queues/q/jobs`, { jobs: Array(300).fill({}) });

@@ -149,10 +149,9 @@ const groups = [
  * words of Synod, etcd and Consul for a missed deadline, so any other failure is final.
  */
 const retry = { count: 10, condition: /answered in time|request timed out|No cluster leader/ };
-const options = { retry, tags: "long" };
 
 for (const { title, more, group, before: preparation, writes } of groups) {
-  it(`[Z34] [Z35] a token that may only read changes nothing with ${title}${more}`, options, async () => {
+  it(`[Z34] [Z35] a token that may only read changes nothing with ${title}${more}`, { retry }, async () => {
     const ns = freshNamespace();
     const fillIn = await prepare(ns, preparation);
     const requests = group.map((one) => ({ ...one, url: fillIn(one.url) }));

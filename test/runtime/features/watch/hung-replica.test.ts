@@ -73,7 +73,7 @@ function reportCut(regions: readonly string[]): void {
   onTestFinished(() => cut.mockRestore());
 }
 
-it("[L42] a new socket avoids a replica that is cut off", { tags: "long" }, async () => {
+it("[L42] a new socket avoids a replica that is cut off", async () => {
   const ns = freshNamespace();
   await put(`${ns}/kv/a`, "1");
   // A busy machine may need longer for the next replica.
@@ -86,7 +86,7 @@ it("[L42] a new socket avoids a replica that is cut off", { tags: "long" }, asyn
   socket.socket.close();
 });
 
-it("[L42] a socket still opens if all replicas are cut off", { tags: "long" }, async () => {
+it("[L42] a socket still opens if all replicas are cut off", async () => {
   const ns = freshNamespace();
   await put(`${ns}/kv/a`, "1");
   reportCut(["wnam", "enam", "weur"]);
@@ -95,7 +95,7 @@ it("[L42] a socket still opens if all replicas are cut off", { tags: "long" }, a
   socket.socket.close();
 });
 
-it("[L35] a paused replica closes its sockets, and new ones open at the next replica", { tags: "long" }, async () => {
+it("[L35] a paused replica closes its sockets, and new ones open at the next replica", async () => {
   const ns = freshNamespace();
   const starts = vi.spyOn(ReplicaExecutor.prototype, "ensureStarted");
   const delay = vi.spyOn(limits.watches, "cutOffSocketMs", "get").mockReturnValue(10_000 as never);

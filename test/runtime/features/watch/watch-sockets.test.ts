@@ -14,11 +14,10 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import type { Bindings } from "../../../../workers/bindings.ts";
 import gateway from "../../../../workers/gateway.ts";
-import { expectProblem, freshNamespace, jsonIn, problemIn, put, send } from "../../api.ts";
+import { expectProblem, freshNamespace, jsonIn, problemIn, put } from "../../api.ts";
 import { upgrade } from "../../sockets.ts";
-import { compact, removeRange, replicaOf, Socket, transact, type Message } from "../../watching.ts";
+import { compact, remove, removeRange, replicaOf, Socket, transact, type Message } from "../../watching.ts";
 
-const remove = async (ns: string, key: string): Promise<Response> => send("DELETE", `${ns}/kv/${key}`);
 const revisionsIn = ({ events }: Message): readonly unknown[] =>
   (events as readonly Message[]).map(({ modRevision }) => modRevision);
 const keysIn = ({ events }: Message): readonly string[] => (events as readonly Message[]).map(({ key }) => String(key));
@@ -63,7 +62,7 @@ describe("a WebSocket at /watch", () => {
     expect(await one.events()).toMatchObject({ events: [{ key: "b" }], next: "6" });
   });
 
-  it("hibernates until the first write of an uninitialized namespace", { tags: "long" }, async () => {
+  it("hibernates until the first write of an uninitialized namespace", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     await sleep(ns);
@@ -90,42 +89,38 @@ describe("a WebSocket at /watch", () => {
     expect([...keysIn(one), ...keysIn(two)].toSorted()).toEqual(keys.toSorted());
   });
 
-  it(
-    "[N1] [N3] neither loses nor repeats anything, left and taken up, asleep and awake",
-    { tags: "long" },
-    async () => {
-      const ns = freshNamespace();
-      await put(`${ns}/kv/other`, "x");
-      const acknowledged: number[] = [];
-      // An eviction waits until the object is idle. On a busy machine that happens only if the writers pause.
-      let evicted = Promise.resolve();
-      const writer = async (name: string): Promise<void> => {
-        for (let i = 0; i < 40; i += 1) {
-          await evicted;
-          const response = i % 5 === 4 ? await remove(ns, `w/${name}`) : await put(`${ns}/kv/w/${name}`, String(i));
-          acknowledged.push(Number((await jsonIn(response))["revision"]));
-          if (i % 7 === 0) await put(`${ns}/kv/other`, String(i));
-        }
-      };
-      let socket = await Socket.open(ns, "?prefix=w/");
-      const writers = Promise.all(["a", "b", "c"].map(writer));
-      const told: unknown[] = [];
-      for (let count = 1; told.length < 120; count += 1) {
-        const message = await socket.events();
-        told.push(...revisionsIn(message));
-        if (told.length >= 120) break;
-        if (count % 9 === 0) {
-          socket.socket.close();
-          socket = await Socket.open(ns, `?prefix=w/&place=${message.next}`);
-        } else if (count % 9 === 5) {
-          evicted = sleep(ns);
-          await evicted;
-        }
+  it("[N1] [N3] neither loses nor repeats anything, left and taken up, asleep and awake", async () => {
+    const ns = freshNamespace();
+    await put(`${ns}/kv/other`, "x");
+    const acknowledged: number[] = [];
+    // An eviction waits until the object is idle. On a busy machine that happens only if the writers pause.
+    let evicted = Promise.resolve();
+    const writer = async (name: string): Promise<void> => {
+      for (let i = 0; i < 40; i += 1) {
+        await evicted;
+        const response = i % 5 === 4 ? await remove(ns, `w/${name}`) : await put(`${ns}/kv/w/${name}`, String(i));
+        acknowledged.push(Number((await jsonIn(response))["revision"]));
+        if (i % 7 === 0) await put(`${ns}/kv/other`, String(i));
       }
-      await writers;
-      expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
-    },
-  );
+    };
+    let socket = await Socket.open(ns, "?prefix=w/");
+    const writers = Promise.all(["a", "b", "c"].map(writer));
+    const told: unknown[] = [];
+    for (let count = 1; told.length < 120; count += 1) {
+      const message = await socket.events();
+      told.push(...revisionsIn(message));
+      if (told.length >= 120) break;
+      if (count % 9 === 0) {
+        socket.socket.close();
+        socket = await Socket.open(ns, `?prefix=w/&place=${message.next}`);
+      } else if (count % 9 === 5) {
+        evicted = sleep(ns);
+        await evicted;
+      }
+    }
+    await writers;
+    expect(told).toEqual(acknowledged.toSorted((a, b) => a - b));
+  });
 
   it("reports its progress, which includes all acknowledged writes", async () => {
     const ns = freshNamespace();
@@ -205,7 +200,7 @@ describe("a replica with sockets", () => {
     for (const socket of sockets) expect(socket.pending).toBe(0);
   });
 
-  it("asks whether it missed something when its alarm rings, and sets it again", { tags: "long" }, async () => {
+  it("asks whether it missed something when its alarm rings, and sets it again", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     await put(`${ns}/kv/a`, "1");
@@ -302,7 +297,7 @@ describe("a client that does not acknowledge", () => {
     expect(revisionsIn(await socket.events())).toEqual([4]);
   });
 
-  it("is eventually disconnected, with the position to resume from", { tags: "long" }, async () => {
+  it("is eventually disconnected, with the position to resume from", async () => {
     const ns = freshNamespace();
     const socket = await Socket.open(ns);
     const quick = await Socket.open(ns);
