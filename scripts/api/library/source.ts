@@ -10,6 +10,8 @@ export interface Module {
   readonly text: string;
   readonly body: readonly Statement[];
   readonly comments: readonly Comment[];
+  /** The offset in `text` at which each line begins. */
+  readonly lineStarts: readonly number[];
 }
 
 /** A function, a method, or one overload of either. */
@@ -55,7 +57,8 @@ export function moduleAt(path: string, given?: string): Module {
   const text = given ?? readFileSync(path, "utf8");
   const { program, comments, errors } = parseSync(path, text);
   if (errors.length > 0) throw new Error(`${path}: ${errors[0]?.message}`);
-  const module = { path, text, body: program.body, comments };
+  const lineStarts = [0, ...text.matchAll(/\n/g).map(({ index }) => index + 1)];
+  const module = { path, text, body: program.body, comments, lineStarts };
   modules.set(path, module);
   return module;
 }
@@ -66,7 +69,7 @@ function itemAt(module: Module, { start }: Span, name: string): Item {
   const last = module.comments.findLast(({ end }) => end <= start);
   const isDoc = last?.value.startsWith("*") === true && module.text.slice(last.end, start).trim() === "";
   const comment = isDoc ? last.value.replaceAll(/^ *\* ?|@example[^]*/gm, "").trim() : "";
-  const place = `${module.path}:${module.text.slice(0, start).split("\n").length}`;
+  const place = `${module.path}:${module.lineStarts.findLastIndex((at) => at <= start) + 1}`;
   return { name, module, place, comment, type: undefined, signatures: [] };
 }
 

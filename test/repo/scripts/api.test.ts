@@ -37,7 +37,7 @@ describe("the OpenAPI document", () => {
   const validate = async (value: object): Promise<unknown> =>
     SwaggerParser.validate(structuredClone(value) as never, { resolve: { external: false } });
 
-  it("passes a validator that refuses a faulty one", { tags: "long" }, async () => {
+  it("passes a validator that refuses a faulty one", async () => {
     await expect(validate(document)).resolves.toMatchObject({ openapi: "3.1.0" });
     await expect(validate({ ...document, paths: { "/": { get: { responses: { 200: {} } } } } })).rejects.toThrow(
       /description/,

@@ -11,6 +11,8 @@ const source = readFileSync(join(root, path), "utf8");
 const allText = (changed: Readonly<Record<string, string>>): string =>
   [...libraryRegions(root, changed).values()].join("\n");
 
+const unchanged = allText({});
+
 const textWith = (after: string, added: string): string =>
   allText({ [path]: source.replace(after, `${after}\n${added}`) });
 
@@ -22,14 +24,13 @@ it("shows an option with its type, default and meaning", () => {
 });
 
 it("describes a shared option once, and links to it from the other methods", () => {
-  const text = allText({});
-  expect(text.match(/^- `once` /gm)).toHaveLength(1);
-  expect(text).toContain("[`once`](#synodput)");
-  expect(text).toContain("[`key`](jobs.md#synodenqueue)");
+  expect(unchanged.match(/^- `once` /gm)).toHaveLength(1);
+  expect(unchanged).toContain("[`once`](#synodput)");
+  expect(unchanged).toContain("[`key`](jobs.md#synodenqueue)");
 });
 
 it("shows a method with its signature, its first sentence and its errors", () => {
-  expect(allText({})).toContain(
+  expect(unchanged).toContain(
     [
       "### `synod.lock`",
       "`synod.lock(name: string, options?): Promise<Lock<Jobs>>`",
@@ -40,11 +41,11 @@ it("shows a method with its signature, its first sentence and its errors", () =>
 });
 
 it("does not take a field in the text of `@throws` for an error code", () => {
-  expect(allText({})).toContain("Adds a job to a queue. Errors: `job-key-reused`, `queue-full`.");
+  expect(unchanged).toContain("Adds a job to a queue. Errors: `job-key-reused`, `queue-full`.");
 });
 
 it("shows the members of a returned object", () => {
-  expect(allText({})).toContain("- `signal` (`AbortSignal`): Aborts when the lock is lost or released.\n");
+  expect(unchanged).toContain("- `signal` (`AbortSignal`): Aborts when the lock is lost or released.\n");
 });
 
 it("names the place of an option without a comment", () => {
