@@ -11,7 +11,7 @@ import type { InstanceName, Registration, ServiceName } from "../../../src/servi
 import { instanceRecord } from "../../../src/services/records.ts";
 import { isRejected } from "../../../src/services/validation.ts";
 import { applyTasks } from "../../../workers/features/services/services.ts";
-import { expectProblem, freshNamespace, get, jsonIn, postJson, putJson, send, until } from "../api.ts";
+import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, put, putJson, send, until } from "../api.ts";
 import { contextWith } from "../contexts.ts";
 
 const server = inject("checkedServer");
@@ -74,9 +74,16 @@ async function endGracePeriod(ns: string): Promise<void> {
   await evictDurableObject(checkerOf(ns));
 }
 
+/** Many namespaces start at once here. On a busy machine, the first write of one can miss the gateway's deadline. */
+async function startedNamespace(): Promise<string> {
+  const ns = freshNamespace();
+  await patiently(async () => put(`${ns}/kv/first`, "x"));
+  return ns;
+}
+
 describe.concurrent("an HTTP check", () => {
   it("is critical until its first run, and then follows its server's answer", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "all is well" });
     const registered = await putJson(`${ns}/services/web/i1`, { ...instance, checks: [http(target)] });
@@ -94,7 +101,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("sends the configured request, and reads no more than it keeps", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "x".repeat(1_000_000) });
     const check = http(target, { method: "POST", headers: { "x-own": "yes" }, body: "are you there?" });
@@ -108,7 +115,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("changes its status after the configured number of results", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
     const check = http(target, { successBeforePassing: 2, failuresBeforeCritical: 3 });
@@ -123,7 +130,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("goes on after its Checker was evicted", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [http(target)] });
@@ -134,7 +141,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("stops with its instance: no alarm, no row", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [http(target)] });
@@ -154,7 +161,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("of an instance outside the deployed regions is run from the nearest one", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
     await putJson(`${ns}/services/web/i1`, { ...instance, region: "eeur", checks: [http(target)] });
@@ -171,7 +178,7 @@ describe.concurrent("an HTTP check", () => {
   });
 
   it("removes its instance when that was critical for too long", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const target = freshTarget();
     await steer(target, { status: 200, body: "" });
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [http(target, { deregisterAfter: 3 })] });
@@ -185,7 +192,7 @@ describe.concurrent("an HTTP check", () => {
 
 describe.concurrent("a TCP check", () => {
   it("passes while the port is open", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const port = await listen();
     const check = { kind: "tcp", host: "127.0.0.1", port, interval: 1 };
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [check] });
@@ -200,14 +207,14 @@ describe.concurrent("a TCP check", () => {
 
 describe.concurrent("a check of another kind", () => {
   it("wakes nobody", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     await putJson(`${ns}/services/web/i1`, { ...instance, ttl: 60, checks: [{ kind: "ttl", ttl: 30 }] });
     await putJson(`${ns}/services/web/i2`, { ...instance, checks: [{ kind: "plain" }] });
     expect(await leftOf(ns)).toEqual({ alarm: null, tables: [] });
   });
 
   it("that is plain removes its instance too, if it says so", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     await putJson(`${ns}/services/web/i1`, { ...instance, checks: [{ kind: "plain", deregisterAfter: 2 }] });
     await until("it is gone", async () => ((await shownOf(ns)) === null ? true : null), 45_000);
   });
@@ -257,7 +264,7 @@ async function costsOf(ns: string): Promise<Costs> {
 
 describe.concurrent("the cost of checks with unchanged results", () => {
   it("is one alarm for each round, no row, and few requests to a replica", async () => {
-    const ns = freshNamespace();
+    const ns = await startedNamespace();
     const targets = Array.from({ length: 5 }, freshTarget);
     for (const target of targets) await steer(target, { status: 200, body: "" });
     const five = targets.map((target, n) => http(target, { id: `c${n}` }));
