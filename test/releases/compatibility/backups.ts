@@ -15,6 +15,7 @@ import { Client } from "../recorded/client.ts";
 import { start, type Running } from "../recorded/opened.ts";
 import { ordersRule } from "../recorded/requests/tokens.ts";
 import { writeApp } from "../recorded/stored-app.ts";
+import { writeCleanUps } from "../recorded/stored-clean-ups.ts";
 import { writeExpiring } from "../recorded/stored-expiring.ts";
 import { writeJobs } from "../recorded/stored-jobs.ts";
 import { writeKept } from "../recorded/stored-kept.ts";
@@ -34,6 +35,7 @@ async function writeEverything({ urls: [url = ""], connect }: Running): Promise<
   await writeExpiring(at("default"), synod);
   await writeKept(at("kept"));
   await writeUndo(at("undo"));
+  await writeCleanUps(at("clean-ups"));
   await writeKinds(at("kinds"));
   await writeJobs(at("jobs"), { every: 1, job: { queue: "reports" } });
   await writeSettings(at("jobs"));
@@ -66,10 +68,6 @@ const unwritten = {
     "job-row.keyEncoding",
   ],
   "this lasts only while Synod deletes the keys of a lease": ["lease.ended"],
-  "a kept key needs over 10,000 done jobs, and the last release refuses the other such records": [
-    "job-row.semantics",
-    "record.semantics",
-  ],
   "only `synod recover` saves votes": ["decision.ballot"],
 };
 

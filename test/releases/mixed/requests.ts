@@ -18,6 +18,8 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
   renewals,
   jobs,
   "conditions of retries and starts": conditions,
+  "cancels that clean up": cancelWithCleanUp,
+  "schedules that clean up": scheduleWithCleanUp,
   expires,
   "times of changes": timesOfChanges,
   restore,
@@ -28,12 +30,10 @@ export const furtherRequests: Readonly<Record<string, Requests>> = {
  * By part: requests that need newer semantics than the last release has. Over its objects, the last response must be
  * 503 `unknown-semantics`. An entry also covers the parts below its own. After a release, move it to `furtherRequests`.
  */
-export const newerRequests: Readonly<Record<string, Requests>> = { "write.jobs.run.cleanUp": cancelWithCleanUp };
+export const newerRequests: Readonly<Record<string, Requests>> = {};
 
 /** Like `newerRequests`, but only some values of their parts are new. So other requests must still send these parts. */
-export const newerValues: Readonly<Record<string, Requests>> = {
-  "write.jobs.schedule.set.settings": scheduleWithCleanUp,
-};
+export const newerValues: Readonly<Record<string, Requests>> = {};
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {

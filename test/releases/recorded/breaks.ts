@@ -2,7 +2,7 @@
  * The intended breaks that the checks of the last release meet. Each belongs to a row of the changelog's table of breaks,
  * which `test/unit/released/breaks.test.ts` checks. A row that no check meets needs no entry. A new release empties this list.
  */
-import { everyRequest, gone, refusedRetry, withoutUnserved, type Correction } from "./correct.ts";
+import type { Correction } from "./correct.ts";
 
 /** A step that a user of the last release must take. `test:compatibility` takes it in that release's file, which must then work. */
 export interface Edit {
@@ -23,43 +23,7 @@ export interface Break {
   readonly flags?: readonly string[];
 }
 
-const jobGuides = "test/processes/job-guides.test.ts";
-
-export const breaks: readonly Break[] = [
-  { row: "`Synod-Stack-Limit`", responses: [{ request: everyRequest, now: { "headers.synod-stack-limit": gone } }] },
-  { row: "`synod_checks_unserved`", responses: [{ request: "status: status with checkers", now: withoutUnserved }] },
-  {
-    row: "an empty `output`",
-    responses: [
-      { request: "service events: events of a service", now: { "body.0.data.instances.0.checks.0.output": "~string" } },
-    ],
-  },
-  { row: "`synod decide --idempotency-key`", flags: ["decide --idempotency-key x"] },
-  { row: "`synod restore --lost-majority`", flags: ["restore --lost-majority"] },
-  {
-    row: "`idempotencyKey` in `decide`",
-    edits: [{ file: "examples/sale/worker.mjs", from: "{ idempotencyKey: buyerId }", to: "{ nonce: buyerId }" }],
-  },
-  {
-    row: "A step with `undo`",
-    responses: [{ request: "undo: workflow", now: { "body.steps.cancel.undo": gone } }],
-    edits: [
-      { file: jobGuides, from: `'undo: "charge"'`, to: '"onFailure: true"' },
-      { file: jobGuides, from: "    paid: [order],", to: "    paid: []," },
-    ],
-  },
-  {
-    row: "whose `each` names a step with `each`",
-    edits: [
-      { file: jobGuides, from: 'onFailure: true, each: "reserve"', to: 'onFailure: true, each: "input", attempts: 1' },
-      { file: jobGuides, from: '["releaseEach"]?.skipped).toBe(true)', to: '["releaseEach"]?.jobs?.done).toBe(1)' },
-    ],
-  },
-  {
-    row: "after a clean-up has begun",
-    responses: [{ request: "undo: retry from the undone step", now: refusedRetry }],
-  },
-];
+export const breaks: readonly Break[] = [];
 
 export const changedResponses: readonly Correction[] = breaks.flatMap(({ responses = [] }) => responses);
 

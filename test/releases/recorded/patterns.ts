@@ -25,6 +25,7 @@ const unsteady: ReadonlySet<string> = new Set([
   ],
   ...["hash", "digest", "confirmed", "cursor", "Revision", "dbSize", "raftIndex", "raftAppliedIndex"],
   ...["usedBytes", "storedBytes", "retryAfter", "retryAfterMs", "resetAfterMs", "reservedMs", "recent"],
+  ...["nextAt", "nextStartAt"],
 ]);
 
 /** Members that vary and may also be null temporarily. */
@@ -84,6 +85,8 @@ function wordedMembers(value: JsonObject): readonly string[] {
 /** A weak entity tag is opaque. Versions count up, and any replica may lead. */
 function steadyText(text: string): string {
   if (text.startsWith('W/"')) return `${startMark}W/"`;
+  // The rest of this output is advice.
+  if (text.startsWith("no report yet")) return `${startMark}no report yet`;
   // The serial number of an SOA record is the time in seconds.
   if (text.startsWith("ns.synod. hostmaster.synod. ")) return "~string";
   return /^\d+\.\d+\.\d+$|^[a-z]+\.local:8300$/.test(text) ? "~string" : text;

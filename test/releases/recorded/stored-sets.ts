@@ -11,6 +11,8 @@ import type { Running, Shape } from "./opened.ts";
 import type { Requests } from "./requests/all.ts";
 import { readApp, writeApp } from "./stored-app.ts";
 import { readRestoredJobs, readRestoredKinds, restoreBackup, takeBackup } from "./stored-backup.ts";
+import { decideGroup, readGroup } from "./stored-bundles.ts";
+import { readCleanUps, readExpiredKeys, writeCleanUps, writeExpiredKeys } from "./stored-clean-ups.ts";
 import { deletedName, readDeleted, writeAfterDeletion, writeBeforeDeletion } from "./stored-deleted.ts";
 import { readExpiring, writeExpiring } from "./stored-expiring.ts";
 import { readAgents, readJobs, readTimers, writeAgents, writeJobs, writeTimers } from "./stored-jobs.ts";
@@ -173,7 +175,11 @@ const jobs: StoredSet = {
 const killedWorkers: StoredSet = {
   since: "0.2.0",
   shape: "single",
-  write: async (running) => workUntilKilled(at(running, "workers"), async () => running.kill(0)),
+  write: async (running) =>
+    workUntilKilled(at(running, "workers"), async () => {
+      await bundlesOf("waiting").write(running);
+      await running.kill(0);
+    }),
   read: async (running, notes) => readWork(at(running, "workers"), notes),
 };
 
@@ -270,6 +276,45 @@ const undo: StoredSet = {
   },
 };
 
+const cleanUps: StoredSet = {
+  shape: "single",
+  write: async (running) => writeCleanUps(at(running, "clean-ups")),
+  async read(running, notes) {
+    const client = at(running, "clean-ups");
+    await readCleanUps(client, notes);
+    return new Map(plain(client));
+  },
+};
+
+const expiredKeys: StoredSet = {
+  shape: "single",
+  async write(running) {
+    await writeExpiredKeys(at(running, "expired"));
+    return null;
+  },
+  async read(running) {
+    const client = at(running, "expired");
+    await readExpiredKeys(client);
+    return new Map(plain(client));
+  },
+};
+
+const bundlesOf = (group: string): StoredSet => ({
+  shape: "single",
+  async write(running) {
+    await decideGroup(at(running, "bundles"), group, "first");
+    return null;
+  },
+  async read(running) {
+    const client = at(running, "bundles");
+    await readGroup(client, group);
+    return new Map(plain(client));
+  },
+});
+
+/** The kill follows these votes within 100 ms, so their rows still wait (D6). `killedWorkers` writes them. */
+const waitingRows: StoredSet = { ...bundlesOf("waiting"), write: async () => null };
+
 const sharedToken: StoredSet = {
   shape: "single",
   write: async (running) => writeSharedToken(withoutNamespace(running)),
@@ -359,13 +404,28 @@ const joinedSets = {
     kept,
     lateResult,
     undo,
+    cleanUps,
+    expiredKeys,
+    bundles: bundlesOf("written"),
+    waitingRows,
     jobs: withoutKill(jobs),
     kinds,
     expiring,
     workers: killedWorkers,
   }),
   "all-backup": backupOf(
-    joined({ deleted: deleted(readDeleted), restorable, sharedToken, app, kept, lateResult, undo, expiring }),
+    joined({
+      deleted: deleted(readDeleted),
+      restorable,
+      sharedToken,
+      app,
+      kept,
+      lateResult,
+      undo,
+      cleanUps,
+      bundles: bundlesOf("written"),
+      expiring,
+    }),
     "parts",
   ),
 } as const;

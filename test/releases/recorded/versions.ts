@@ -18,6 +18,7 @@ export const released = [
   "0.13.0",
   "0.14.0",
   "0.15.0",
+  "0.16.0",
 ] as const;
 export type Release = (typeof released)[number];
 
@@ -37,6 +38,7 @@ export const commits: Readonly<Record<Release, string>> = {
   "0.13.0": "cddea163f74c46c3eae5d6ccf9cf34a4363c4946",
   "0.14.0": "ad705d4bae04f465f51dc2a525adfc513379ad8e",
   "0.15.0": "7fdc3154c2394ed5a5e6cac9d1a58e8928fa3732",
+  "0.16.0": "12e041214b1da5a68f51f88109c223a18a5ad479",
 };
 
 /** A live upgrade, and a rollback, must work only with this release. */

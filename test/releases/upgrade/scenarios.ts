@@ -7,13 +7,13 @@ import type { Operator, Scenario } from "./operator.ts";
 const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
   async "leader-first-and-rollback"(operator, from) {
     const [first, second] = await operator.leaderFirst();
-    // The release's replica continues from the rows that the current version wrote, without a snapshot.
+    // The release continues from the rows that a majority with the current version wrote, without a snapshot.
     await operator.deploy("current", first, second);
-    await operator.deploy(from, first);
-    await operator.expectRefusingAcceptor(first);
-    await operator.deploy("current", first, ...regions.filter((region) => region !== first && region !== second));
+    await operator.deploy(from, first, second);
+    await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
-    await operator.expectRefusedRollback(from, ...regions);
+    // The release has the same semantics and formats, so it opens all stores and acceptors.
+    await operator.deploy(from, ...regions);
     for (const region of regions) await operator.start(region, "current");
     await operator.expectAnswers(...regions);
   },
@@ -84,6 +84,7 @@ const direct: readonly Scenario[] = [
       // The new semantics have raised the format of each store.
       const [leader] = await operator.leaderFirst();
       await operator.expectRefusedRollback("0.14.0", leader);
+      await operator.expectRefusingAcceptor(leader);
       await operator.deploy("current", leader);
       await operator.expectRefusedRollback("0.14.0", ...regions);
       for (const region of regions) await operator.start(region, "current");

@@ -52,7 +52,7 @@ export function services(caller: Caller, onlyRegisters: () => boolean): Workload
     await register(instance);
     const status = round % 2 === 0 ? "passing" : "warning";
     expectStatus(await caller.write(`PUT ${path}/checks/beat`, { status }), "a heartbeat", 200);
-    // A gateway of 0.15.0 has no PATCH. Its replicas must apply the patches of a newer gateway.
+    // A gateway before 0.16.0 has no PATCH. Its replicas must apply the patches of a newer gateway.
     const patched = expectStatus(await caller.write(`PATCH ${path}`, { protocol: "udp" }), "a patch", 200, 405);
     patches += patched.status === 200 ? 1 : 0;
     statuses.set(instance, `${status} ${patched.status === 200 ? "udp" : "tcp"}`);

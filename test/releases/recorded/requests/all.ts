@@ -3,6 +3,7 @@
  * that groups can run side by side and every revision is the same each time. A name is never reused for another request.
  */
 import type { Client } from "../client.ts";
+import { readCleanUps, writeCleanUps } from "../stored-clean-ups.ts";
 import { namespaceDeletion } from "../stored-deleted.ts";
 import { readKept, writeKept } from "../stored-kept.ts";
 import { readLateResult, writeLateResult } from "../stored-late.ts";
@@ -26,7 +27,7 @@ import { largeValues, lists } from "./lists.ts";
 import { backups, moves, quota, regions } from "./operating.ts";
 import { conditionalSteps, queueControl, scheduleControl } from "./queue-control.ts";
 import { elections, locks } from "./queues.ts";
-import { serviceEvents, services } from "./services.ts";
+import { instancePatches, serviceEvents, services } from "./services.ts";
 import { tokens } from "./tokens.ts";
 import { transactions } from "./transactions.ts";
 import { pipelines, watching, watchSockets } from "./watching.ts";
@@ -91,6 +92,8 @@ export const groupsInNamespace: Groups = {
   "late results": async (client) => readLateResult(client, await writeLateResult(client)),
   "consul locality": consulLocality,
   undo: async (client) => readUndo(client, await writeUndo(client)),
+  "clean-ups": async (client) => readCleanUps(client, await writeCleanUps(client)),
+  "patches of instances": instancePatches,
 };
 
 /** Sent without `/ns/{namespace}`, and therefore to the default namespace. */

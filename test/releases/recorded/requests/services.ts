@@ -75,6 +75,21 @@ export async function services(client: Client): Promise<void> {
   await client.send("method that a service does not take", "POST /services/web", {});
 }
 
+export async function instancePatches(client: Client): Promise<void> {
+  const path = "/services/web/web-1";
+  await client.send("register", `PUT ${path}`, { ...web, ttl: 6000 });
+  await client.send("set a name of meta and a weight", `PATCH ${path}`, {
+    meta: { load: "3" },
+    weights: { passing: 5 },
+  });
+  await client.send("remove a name of meta and the tags", `PATCH ${path}`, { meta: { zone: null }, tags: null });
+  await client.send("read", `GET ${path}`);
+  await client.send("unknown field", `PATCH ${path}`, { colour: "red" });
+  await client.send("unknown instance", "PATCH /services/web/web-9", { port: 1 });
+  await client.send("maintenance", `PUT ${path}/maintenance`, { reason: "new disk" });
+  await client.send("counts without maintenance", "GET /services?counts=true&withoutMaintenance=true");
+}
+
 export async function serviceEvents(client: Client): Promise<void> {
   await client.send("register", "PUT /services/web/web-1", { ...web, checks: [{ kind: "plain", id: "operator" }] });
   const one = await client.open("events of a service", "GET /services/web/events");
