@@ -37,8 +37,6 @@ export interface Command<Name extends string = string> {
   /** How many positional arguments the command takes, the verb included. Default: none. */
   readonly words?: readonly [least: number, most: number];
   readonly flags: Readonly<Record<Name, Flag>>;
-  /** Flags that are refused, each with what to do instead. */
-  readonly refused?: Readonly<Record<string, string>>;
   /** The arguments after this marker are a program to run. With `--` the program is required. */
   readonly programAfter?: "--" | "--exec";
   /** Text that is printed at the end of the command's help. */
@@ -59,10 +57,6 @@ export async function invoke(declared: Command, args: readonly string[]): Promis
   }
   if (args.slice(0, end).some((one) => programAfter === "--exec" && one.startsWith("--exec="))) {
     throw new UsageError("write a space instead of = after --exec");
-  }
-  for (const [flag, advice] of Object.entries(declared.refused ?? {})) {
-    const isGiven = args.slice(0, end).some((one) => one.split("=")[0] === `--${flag}`);
-    if (isGiven) throw new UsageError(`--${flag}: ${advice}`);
   }
   const names = Object.keys(flags).filter((flag) => `--${flag}` !== programAfter);
   const withValue = names.filter((flag) => flags[flag]?.value !== undefined);

@@ -22,11 +22,6 @@ const habits: readonly Habit[] = [
     /^decide$/,
     'call put(key, value, { if: "absent", ttl }), because a decision is permanent',
   ],
-  [
-    "idempotencykey",
-    "nonce",
-    "pass a nonce that no rival has, or nothing. With the id of an event, every duplicate wins",
-  ],
   ["nx ifnotexists ifabsent", "if", 'pass { if: "absent" }'],
   ["xx ifexists", "if", 'pass { if: "present" }'],
   [

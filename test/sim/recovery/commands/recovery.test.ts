@@ -216,11 +216,6 @@ describe("synod recover --backup", { timeout: 300_000 }, () => {
 });
 
 describe("synod restore", { timeout: 300_000 }, () => {
-  it("refuses --lost-majority, and names the command for it", async () => {
-    const { code, text } = await setUp().run("restore b --all --lost-majority", isChange);
-    expect([code, text]).toEqual([2, expect.stringContaining("synod recover DIR --yes")]);
-  });
-
   it("does not put the copy of a survivor that is behind over newer data", async () => {
     const { http, must, loseMajority, expectNewest } = setUp();
     await loseMajority();
