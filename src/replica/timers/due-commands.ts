@@ -27,7 +27,7 @@ export function dueCommand(store: Store, now: number, operation: Operation, subj
   }
 }
 
-/** L10: a replica of 0.15.0 knows no `expire-keys`. The applied log has newer semantics only after all were upgraded. */
+/** L10: a log with semantics below 12 takes no `expire-keys`. It keeps them while a region is silent (L4). */
 const canEndMany = (store: Store): boolean => store.provenSemantics >= logSemantics.rulesOf0160;
 
 /** The commands that end these expired key leases, of which there are at most `fewExpiredKeys`. */

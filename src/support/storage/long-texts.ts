@@ -22,7 +22,7 @@ export class LongTexts {
   }
 
   /** True once any long text has been stored. */
-  get isUsed(): boolean {
+  get #isUsed(): boolean {
     return (this.#exists ??= hasTable(this.#sql, this.#table));
   }
 
@@ -60,12 +60,12 @@ export class LongTexts {
 
   /** Deletes the pieces of the texts with ids from `from` to `upTo`, both included. */
   remove(from: number, upTo: number): void {
-    if (this.isUsed) this.#sql.all(`DELETE FROM ${this.#table} WHERE id BETWEEN ? AND ?`, ...numbersOf(from, upTo));
+    if (this.#isUsed) this.#sql.all(`DELETE FROM ${this.#table} WHERE id BETWEEN ? AND ?`, ...numbersOf(from, upTo));
   }
 
   /** Counts the pieces of the texts from this id on, except each text's first piece. May include removed pieces. */
   countFrom(from: number): number {
-    if (!this.isUsed) return 0;
+    if (!this.#isUsed) return 0;
     if (this.#counted?.from !== from) {
       const [row] = this.#sql.all(`SELECT count(*) AS n FROM ${this.#table} WHERE id >= ?`, from * piecesOfOne);
       this.#counted = { from, pieces: row === undefined ? 0 : numberIn(row, "n") };

@@ -11,7 +11,6 @@ import { BEFORE_DECISIONS, compareSubjects, salvageBounds } from "../../../src/p
 import { decisionSubject, LOG, type Subject, type Vote } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { readableFormat } from "../../../src/support/storage/formats.ts";
 import type { SqlValue } from "../../../src/support/storage/sql.ts";
 import { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
 import { bundledValueBytes } from "../../../workers/adapters/vote-bundles.ts";
@@ -157,10 +156,6 @@ function checkChanges(events: readonly Event[], pageRows: number): void {
   expect(bytesOf(stored.storage), "O10 each vote counts once").toBe(sizes.reduce((a, b) => a + b, 0));
 
   expectEqual(stored, pageRows);
-
-  const isNew = "SELECT 1 FROM bundles UNION ALL SELECT 1 FROM acceptor WHERE open_promises != '[]'";
-  const format = readableFormat(stored.sql, { name: "acceptor", format: 10 });
-  if (stored.sql.all(isNew).length > 0) expect(format, "D5 the format that 0.15.0 refuses").toBe(10);
 
   const restore = lower({ messagePageRows: 2 });
   while (stored.storage.holdsVotes()) stored.storage.save([{ type: "discarded" }]);

@@ -11,6 +11,7 @@ export const voter = {
   identity: { type: "enrolled" },
   inheriting: false,
   behind: [],
+  isDamaged: false,
   decisionsMark: "0/0",
   counter: 1,
   promised: null,

@@ -55,8 +55,8 @@ it("[W1] a round that does not fit this version's tables is left out, and the me
   expect(decoded.ok && decoded.body).toEqual(plain);
 });
 
-it("[W1] a request for a snapshot's page may have the field acceptsGaps, which 0.15.0 sends", () => {
+it("[W1] a field of the envelope that this version does not know is left out, and the message still counts", () => {
   const request = { type: "snapshot", id: "s", cursor: "c" } as const;
-  const decoded = decodePeerRequest(withMore(encodePeerRequest("enam", request), { acceptsGaps: true }));
+  const decoded = decodePeerRequest(withMore(encodePeerRequest("enam", request), { newer: true }));
   expect(decoded.ok && decoded.body.request).toEqual(request);
 });

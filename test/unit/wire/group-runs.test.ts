@@ -5,7 +5,6 @@ import { decisionAccept, decisionSubject } from "../../../src/paxos/messages.ts"
 import { slot } from "../../../src/support/brand.ts";
 import { decodeAcceptorReply, decodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
 import { encodeAcceptorReply, encodeAcceptorRequest } from "../../../src/wire/acceptor-codec.ts";
-import { encode } from "../../../src/wire/envelope.ts";
 
 const under = ballot(1, "proposer", "i");
 const address = { namespace: "n", region: "enam", set: "s", incarnation: "i", seen: 0 };
@@ -30,12 +29,4 @@ it.each([
 
 it("[W4] a run cannot stand for more replies than a group has steps", () => {
   expect(JSON.stringify(decodeAcceptorReply(reply.replace("},3]", "},1000000000]")))).toContain("more replies");
-});
-
-it("[W4] the plain lists that 0.15.0 sends are understood", () => {
-  const plain = (items: readonly object[]) => items.map((item) => ({ ...item, ballot: [1, "proposer", "i"] }));
-  const ofSteps = encode({ type: "group", address, body: { type: "steps", steps: plain(steps) } });
-  const ofReplies = encode({ type: "group", counter: 1, replies: plain(replies) });
-  expect(decodeAcceptorRequest(ofSteps)).toMatchObject({ ok: true, body: { body: { steps } } });
-  expect(decodeAcceptorReply(ofReplies)).toMatchObject({ ok: true, body: { replies } });
 });

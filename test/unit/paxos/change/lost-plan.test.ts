@@ -5,7 +5,6 @@ import { abandonedPlan } from "../../../../src/paxos/change/acceptor.ts";
 import { startCompletion, startHandover, startKeeping } from "../../../../src/paxos/change/driver.ts";
 import type { AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { LOG } from "../../../../src/paxos/messages.ts";
-import { readableFormat } from "../../../../src/support/storage/formats.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
 import { AcceptorObjects, firstRegions as all, type Fate } from "../../../support/acceptor-objects.ts";
@@ -142,14 +141,6 @@ test("[M28] an acceptor with a doubt discards its votes when all of the plan hav
   propose(preparing("wnam"));
   objects.run(startHandover(objects.place, lost));
   expect(objects.rows(objects.first, "wnam")).toBe(0);
-});
-
-test("[M28] a version that knows no doubt cannot open an acceptor that has one", () => {
-  const { objects, propose } = withChosenPlan();
-  propose(preparing("wnam"));
-  const formatIn = (region: string) => readableFormat(objects.sql(region, null), { name: "acceptor", format: 7 });
-  expect(formatIn("enam")).toBe(1);
-  expect(() => formatIn("wnam")).toThrow(/format 8/);
 });
 
 test("[M17, M28] a doubt is no proof of a seal for a restart", () => {

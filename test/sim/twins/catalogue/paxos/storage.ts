@@ -13,7 +13,7 @@ export const acceptorStorage: readonly Twin[] = [
     wrong: "After a restart the acceptor accepts a ballot below its promise.",
     file: "workers/adapters/acceptor-storage.ts",
     find: "open_promises: this.#decisions.openPromises,",
-    replace: 'open_promises: this.#decisions.openPromises && "[]",',
+    replace: 'open_promises: "[]",',
     check: property,
     expected: /D5 /,
   },
