@@ -41,6 +41,15 @@ export const corrections: readonly (Correction & { readonly reason: string })[] 
     now: refusedRetry,
     reason: "a bank ignores a repeated charge, so each retry after a clean-up needs `force`",
   })),
+  ...Object.entries({
+    counts: { doneAtFirst: "~number", interrupted: "~number", doneAtLast: "~number" },
+    "writes of results": { once: "~number", all: "~number" },
+  }).map(([name, now]) => ({
+    version: "0.16.0" as const,
+    request: `all-killed: workers, ${name}`,
+    now,
+    reason: "only one acceptor had stored the last batch at the kill, so it can be applied early, late or never",
+  })),
   ...["kinds: status", "kinds: status of a trimmed log"].map((request) => ({
     version: "0.3.0" as const,
     request,

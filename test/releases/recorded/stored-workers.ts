@@ -1,4 +1,5 @@
 /** Workers add, claim and end jobs until Synod is killed. After the restart, each acknowledged step must be there. */
+import assert from "node:assert/strict";
 import type { Client } from "./client.ts";
 import { isList, listIn, memberOf, numberIn, textIn, type Json } from "./json.ts";
 import { longLease } from "./requests/jobs.ts";
@@ -53,13 +54,21 @@ export async function readWork(client: Client, notes: Json): Promise<ReadonlyMap
       client.send(`end ${round} ${at}`, "POST /attempts", { attempts: [ending(job)] });
     await Promise.all(open.map(end));
     open = listIn((await client.send(`claim ${round}`, "POST /queues/work/claims", { max: 20 })).body, "jobs");
+    // A claim that only one acceptor had stored at the kill can take effect with the first write after it.
+    if (open.length === 0) open = await list(`running ${round}`, "running");
   }
   const doneAtLast = await list("done at last", "done");
   const keys = listIn((await client.send("keys", "GET /kv?limit=1000")).body, "keys");
+  const once = keys.filter((key) => numberIn(key, "version") === 1).length;
+  assert.deepEqual(
+    [once, keys.length],
+    [doneAtLast.length, doneAtLast.length],
+    "each done job has written its key once",
+  );
   return new Map<string, Json>([
     ["acknowledged results", { missing: missing(memberOf(notes, "done"), doneAtFirst) }],
     ["acknowledged jobs", { missing: missing(memberOf(notes, "added"), doneAtLast) }],
     ["counts", { doneAtFirst: doneAtFirst.length, interrupted, doneAtLast: doneAtLast.length }],
-    ["writes of results", { once: keys.filter((key) => numberIn(key, "version") === 1).length, all: keys.length }],
+    ["writes of results", { once, all: keys.length }],
   ]);
 }
