@@ -6,17 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EtcdCalls } from "../../support/etcd-calls.ts";
-import {
-  bridgeFlags,
-  expectQuiet,
-  expire,
-  faults,
-  matching,
-  outputOf,
-  setBack,
-  signalsOf,
-  withFault,
-} from "./faults.ts";
+import { bridgeFlags, expectQuiet, expire, faults, matching, setBack, signalsOf, withFault } from "./faults.ts";
 import { useSites, type Running } from "./site.ts";
 
 const startSite = useSites();
