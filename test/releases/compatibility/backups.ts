@@ -68,6 +68,7 @@ const unwritten = {
     "job-row.keyEncoding",
   ],
   "this lasts only while Synod deletes the keys of a lease": ["lease.ended"],
+  "a kept key needs over 10,000 done jobs": ["job-row.semantics"],
   "only `synod recover` saves votes": ["decision.ballot"],
 };
 
