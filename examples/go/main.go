@@ -48,7 +48,8 @@ func sendOnce(method, path, key string, body []byte, result any) (retry bool, er
 	if err != nil {
 		return false, err
 	}
-	request.Header.Set("Idempotency-Key", key)
+	// In lower case, net/http does not see the key. Otherwise it would repeat a broken attempt, and hide that from send.
+	request.Header["idempotency-key"] = []string{key}
 	request.Header.Set("Authorization", "Bearer "+os.Getenv("SYNOD_TOKEN"))
 	response, err := client.Do(request)
 	if err != nil {

@@ -123,6 +123,20 @@ describe.skipIf(!hasProgram("go", "golang-go") || !hasProgram("python3"))("the G
     expect(found).toEqual([...inDoubt.map(() => true), ...settled.map(() => false)]);
   });
 
+  it("[G7] keeps the doubt if a connection breaks that has served an earlier request", async () => {
+    let count = 0;
+    const server = await served(
+      createServer(({ socket }, response) => {
+        count += 1;
+        if (count === 1) response.end("{}");
+        else if (count === 2) socket.destroy();
+        else response.writeHead(403).end(JSON.stringify({ retryable: false, outcome: "not-applied" }));
+      }),
+    );
+    onTestFinished(server.stop);
+    await expect(go(server.url, ["id", "value", "api"])).rejects.toThrow("may have taken effect");
+  });
+
   it("ends with the cause if its token is wrong", async () => {
     await expect(go(synod.url, ["id", "value", "api"], "wrong")).rejects.toThrow('"code":"unauthorized"');
   });

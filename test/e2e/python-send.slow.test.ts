@@ -88,10 +88,18 @@ describe.skipIf(!hasProgram("python3")).concurrent("send", () => {
       const status = Number(path.split("/")[attempt]);
       const problem = JSON.stringify({ retryable: status === 503, outcome: "not-applied" });
       if (status === 0) socket.destroy();
-      else response.writeHead(status).end(status === 502 ? "Bad Gateway" : problem);
+      else response.writeHead(status).end(status === 502 || status === 408 ? "A proxy's page" : problem);
     });
-    const inDoubt = ["PUT /0/401", "PUT /0/403", "PUT /0/413", "PUT /0/507", "PUT /502/403", "PUT /0/503/403"];
-    const settled = ["PUT /0/409", "PUT /0/412", "PUT /503/403", "PUT /403", "GET /0/403"];
+    const inDoubt = [
+      "PUT /0/401",
+      "PUT /0/403",
+      "PUT /0/413",
+      "PUT /0/507",
+      "PUT /0/408",
+      "PUT /502/403",
+      "PUT /0/503/403",
+    ];
+    const settled = ["PUT /0/409", "PUT /0/412", "PUT /503/403", "PUT /403", "PUT /408", "GET /0/403"];
     const printed = await python(
       url,
       ...virtualTime,
