@@ -34,7 +34,7 @@ async function queueWith(room: number, first: (deliver: Deliver) => Promise<Resp
     return names;
   };
   const remove = async (id: string): Promise<unknown> => other.cancelJob(id);
-  return { client, waiting, remove, old: old.id, repeatFirst: async () => copy?.() };
+  return { client, other, waiting, remove, old: old.id, repeatFirst: async () => copy?.() };
 }
 
 describe("[G6] [G12] after queue-full", () => {
@@ -72,6 +72,27 @@ describe("[G6] [G12] after queue-full", () => {
     await remove(old);
     await repeatFirst();
     expect(await waiting()).toEqual([]);
+  });
+
+  it.each<[string, (client: Synod, options: { signal: AbortSignal }) => Promise<unknown>]>([
+    ["queue.add", async (client, options) => client.queue("q").add([{ data: "x" }], options)],
+    ["workflow.start", async (client, options) => client.workflow("w").start("x", options)],
+    ["schedule.start", async (client, options) => client.schedule("s").start(options)],
+  ])("a late copy of %s does not follow a later write", async (_, start) => {
+    const gone = new AbortController();
+    let firstStatus = 0;
+    const { client, other, waiting, remove, old, repeatFirst } = await queueWith(0, async (deliver) => {
+      firstStatus = (await deliver()).status;
+      gone.abort();
+      throw new Error("the response is lost");
+    });
+    await other.workflow("w").put({ only: { queue: "q" } });
+    await other.schedule("s").put({ cron: "0 0 1 1 *", zone: "UTC", job: { queue: "q" } });
+    await Promise.allSettled([start(client, { signal: gone.signal })]);
+    await client.put("later", "");
+    await remove(old);
+    await repeatFirst();
+    expect([firstStatus, await waiting()]).toEqual([503, []]);
   });
 });
 
