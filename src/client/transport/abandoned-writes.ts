@@ -22,8 +22,11 @@ const key = "-";
 const sharedMs = 15_000;
 const operation = { delete: { key, if: { modRevision: never } } };
 
-/** The API token may write nothing at the moment. Its permissions can return before a late copy arrives. */
-const isDenial = (status: number): boolean => status === 401 || status === 403;
+/**
+ * The client may write nothing at the moment: its API token is refused, or its namespace is deleted (410). Both can
+ * return before a late copy arrives.
+ */
+const isDenial = (status: number): boolean => status === 401 || status === 403 || status === 410;
 
 /** An operation of a batch that changes nothing and only uses up the id of its position, as JSON. */
 export const emptyOperation = JSON.stringify(operation);
@@ -71,6 +74,8 @@ export class AbandonedWrites {
   readonly #writes = new Map<string, Abandoned>();
   #settling: Promise<unknown> | null = null;
   #sharedUntil = 0;
+  /** Whether an empty write was denied, and none has passed since. */
+  #wasDenied = false;
 
   constructor(send: (request: Request) => Promise<unknown>) {
     this.#send = send;
@@ -91,11 +96,10 @@ export class AbandonedWrites {
    * @throws {SynodError}
    */
   async settle(signal: AbortSignal): Promise<void> {
-    const all = async () => Promise.all([...this.#writes].map(async (write) => this.#settle(...write)));
     while (!this.isEmpty) {
       if (this.#settling === null || performance.now() > this.#sharedUntil) {
         this.#sharedUntil = performance.now() + sharedMs;
-        this.#settling = all().finally(() => (this.#settling = null));
+        this.#settling = this.#settleRound().finally(() => (this.#settling = null));
         if (isInWorker()) void Promise.resolve().then(() => (this.#settling = null));
       }
       try {
@@ -107,6 +111,12 @@ export class AbandonedWrites {
     }
   }
 
+  /** A denial may last for ever. Each further write then costs one empty write, and not one for each abandoned write. */
+  async #settleRound(): Promise<void> {
+    const writes = [...this.#writes].slice(0, this.#wasDenied ? 1 : undefined);
+    await Promise.all(writes.map(async (write) => this.#settle(...write)));
+  }
+
   async #settle(idempotencyKey: string, { operations, probe }: Abandoned): Promise<void> {
     try {
       await this.#send(emptyWrite(idempotencyKey, operations));
@@ -115,9 +125,11 @@ export class AbandonedWrites {
       // next write must fail. Any other refusal is ignored, because it would block all further writes for ever.
       if (!SynodError.is(error)) throw error;
       const { status, retryable } = error;
+      this.#wasDenied ||= isDenial(status);
       if (retryable || isDenial(status) || status < 400 || status > 422) throw error;
       if (status === 422 && probe !== undefined) await this.#probe(idempotencyKey, probe);
     }
+    this.#wasDenied = false;
     this.#writes.delete(idempotencyKey);
   }
 

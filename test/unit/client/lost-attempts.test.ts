@@ -11,6 +11,8 @@ import {
   problemOf,
   refuse,
   scripted,
+  ScriptedServer,
+  silent,
   useVirtualTime,
   within,
   written,
@@ -81,10 +83,13 @@ describe.each(Object.entries(keyWrites))("%s", (_, write) => {
     expect((await client.get("a"))?.text()).toBe("new");
   });
 
-  it("[G6] keeps its key while the API token may not even use that up", async () => {
-    const { client, network, deliver } = withHeldAttempt([403, "forbidden"]);
+  it.each([
+    [403, "forbidden"],
+    [410, "namespace-deleted"],
+  ])("[G6] keeps its key while %i prevents even using that up", async (status, code) => {
+    const { client, network, deliver } = withHeldAttempt([status, code]);
     await within(1000, write(client));
-    expect(await within(1000, client.put("a", "denied"))).toMatchObject({ code: "forbidden", outcome: "not-applied" });
+    expect(await within(1000, client.put("a", "denied"))).toMatchObject({ code, outcome: "not-applied" });
 
     network.refusal = undefined;
     await client.put("a", "new");
@@ -203,3 +208,57 @@ it.each(["unknown", "not-applied"] as const)(
     expect(errors).toMatchObject([{ outcome }, { outcome }]);
   },
 );
+
+it("[G7] a refusal leaves a slow attempt in doubt, but not one that was refused", async () => {
+  const overlapped = new ScriptedServer(silent, { timeout: 3 }).inTurn(silent, batchOf(forbidden));
+  expect(await within(2000, overlapped.client.put("a", "1"))).toMatchObject({ code: "forbidden", outcome: "unknown" });
+
+  const server = scripted(refuse(503, "overloaded"), batchOf(forbidden));
+  expect(await within(1000, server.client.put("a", "1"))).toMatchObject({ code: "forbidden", outcome: "not-applied" });
+});
+
+describe("[G7] a lock whose entry could not be withdrawn stays unknown", () => {
+  /** The first request for the lock gets no response. Its retry finds the lock held, so the call starts again. */
+  function serverWith(emptyWrite: Script, ...laterRequests: Script[]): ScriptedServer {
+    const locks = [broken, refuse(409, "lock-held"), ...laterRequests];
+    return scripted((request, count) => {
+      if (request.line === "POST /txn") return emptyWrite(request, count);
+      return (request.line.startsWith("DELETE") ? silent : (locks.shift() ?? silent))(request, count);
+    });
+  }
+
+  it("if a later request is refused", async () => {
+    const { client } = serverWith(refuse(422, "idempotency-key-reused"), refuse(403, "forbidden"));
+    expect(await within(5000, client.lock("a", { wait: 30 }))).toMatchObject({ code: "forbidden", outcome: "unknown" });
+  });
+
+  it("if the time is over before a later request is sent", async () => {
+    const locking = serverWith(silent).client.lock("a", { wait: 30 });
+    expect(await within(60_000, locking)).toMatchObject({ code: "deadline", outcome: "unknown" });
+  });
+
+  it("if the client is closed before a later request is sent", async () => {
+    const { client } = serverWith(silent);
+    const locking = failureOf(client.lock("a", { wait: 30 }));
+    await within(5000, locking);
+    client.close();
+    expect(await within(5000, locking)).toMatchObject({ code: "closed", outcome: "unknown" });
+  });
+});
+
+it("[G6] each write of a denied API token costs one request, however many keys are still to be used up", async () => {
+  const server = new ScriptedServer(silent, { share: false });
+  await within(60_000, allFailures(...Array.from({ length: 20 }, async (_, at) => server.client.put(`${at}`, ""))));
+  const lostKeys = new Set(server.requests.map(({ key }) => key));
+  server.inTurn(batchOf(forbidden));
+  await within(1000, server.client.put("a", "finds the denial"));
+
+  server.requests.length = 0;
+  for (let count = 0; count < 5; count += 1)
+    expect(await within(1000, server.client.put("a", ""))).toMatchObject({ code: "forbidden", outcome: "not-applied" });
+  expect(server.requests.splice(0)).toHaveLength(5);
+
+  server.inTurn(batchOf(written));
+  expect(await within(1000, server.client.put("a", "new"))).toMatchObject({ revision: 2 });
+  expect(server.requests.map(({ key }) => lostKeys.has(key))).toEqual([...Array<boolean>(20).fill(true), false]);
+});
