@@ -51,6 +51,16 @@ it("holds a call back only while a timer is due", () => {
   expect(called).toEqual(["idle", "timer", "busy"]);
 });
 
+it("[W6] the calls that it holds back share the runtime's timer that is due", () => {
+  const timers = new ObjectTimers();
+  const called = vi.fn();
+  timers.after(0, () => undefined);
+  for (let n = 0; n < 1000; n += 1) timers.afterDue(called);
+  expect(vi.getTimerCount()).toBe(1);
+  vi.advanceTimersToNextTimer();
+  expect(called).toHaveBeenCalledTimes(1000);
+});
+
 it("fires the others after one has thrown", () => {
   const { after } = new ObjectTimers();
   const fired = vi.fn();
