@@ -7,6 +7,9 @@ cd "$(dirname "$0")/.."
 # A missing client or release then fails its test.
 export CI=true
 
+# The steps start thousands of Node processes. With this cache, only the first one compiles a module.
+export NODE_COMPILE_CACHE=$PWD/node_modules/.cache/compiled
+
 # The Debian packages of the outside programs that tests use.
 gate_packages=(bind9-dnsutils chromium chromium-headless-shell chrony curl etcd-client etcd-server fonts-dejavu-core jq
   ntpsec-ntpdate ntpsec-ntpdig openssl python3-consul python3-etcd3 python3-etcd3gw ffmpeg haproxy knot-dnsutils nginx prometheus zsh)

@@ -7,7 +7,7 @@ import "../../support/runtime-warnings/fail-process.ts";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildPackage } from "../../../scripts/package/build.ts";
+import { pack } from "../../../scripts/package/pack.ts";
 import { breaks } from "../recorded/breaks.ts";
 import { checkoutOf, releasesDirectory } from "../recorded/checkout.ts";
 import { lastRelease } from "../recorded/versions.ts";
@@ -62,7 +62,7 @@ process.env["npm_config_offline"] = "true";
 const directory = mkdtempSync(join(releasesDirectory, "stages-"));
 try {
   const [installed, stage] = [join(directory, "node_modules/synod"), join(directory, lastRelease)];
-  await buildPackage(join(installed, "dist"));
+  cpSync(join((await pack(directory)).source, "dist"), join(installed, "dist"), { recursive: true });
   cpSync(join(import.meta.dirname, "../../../package.json"), join(installed, "package.json"));
   setStage(checkout, installed, stage);
   if (!values.unedited) for (const edit of breaks.flatMap(({ edits = [] }) => edits)) applyEdit(stage, edit);
