@@ -70,9 +70,15 @@ const turn = async (): Promise<void> =>
     setImmediate(resolve);
   });
 
+/** Leaves the processor to the server for a millisecond. A timer would let events pass unchecked meanwhile. */
+const rest = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+
 /** Processes network events with time stopped, until `isSo` is true and its effects have run. */
 export async function seen(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await turn();
+  while (!isSo()) {
+    rest();
+    await turn();
+  }
   for (let turns = 0; turns < 50; turns += 1) await turn();
 }
 
