@@ -1,7 +1,8 @@
-/** Each way to call an object keeps its request alive until the call has ended. */
+/** Each way to call an object keeps its request alive until the call has ended. A replica keeps only few calls open. */
 import { createExecutionContext, waitOnExecutionContext } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
+import { limits } from "../../src/support/limits.ts";
 import { unshared } from "../../src/support/memory/memory-budget.ts";
 import { callerOf } from "../../workers/adapters/keep-alive.ts";
 import { RegionEntrypoint } from "../../workers/adapters/region-entrypoint.ts";
@@ -62,4 +63,15 @@ it("[W5] a call to an object that hangs keeps its request only until its timeout
   const result = fromGateway(answeringWith(new Promise(() => undefined)), execution, 10);
   await waitOnExecutionContext(execution);
   expect(await result).toBeNull();
+});
+
+it("a replica stops calling another one that leaves too many bytes unanswered", async () => {
+  const answer = Promise.withResolvers<string>();
+  const caller = callerOf(answeringWith(answer.promise), createExecutionContext());
+  const transport = transportOfObject(caller, requestTimer, unshared, () => () => undefined);
+  const large = transport.call("peer", address, "x".repeat(limits.log.unansweredBytes + 1), 60_000);
+  const further = transport.call("peer", address, "", 60_000);
+
+  answer.resolve("reply");
+  expect([await large, await further]).toEqual(["reply", null]);
 });
