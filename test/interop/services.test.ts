@@ -1,42 +1,11 @@
-/**
- * The short form of `npm run suite -- services`: runs real Consul and DNS clients concurrently. A client that is not
- * installed is skipped with a message.
- */
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { endLaunched } from "../support/processes/launched.ts";
-import { endPrograms } from "./services/programs.ts";
-import { outcomeOf, parts } from "./services/run.ts";
-import { Fixture } from "./services/fixture.ts";
+/** Runs one real client of Consul, and one of DNS. The slow file runs the others. */
+import { describe, expect, it } from "vitest";
+import { outcomeOf } from "./services/run.ts";
+import { isInGate, testClients } from "./services/short-form.ts";
 import { Tally } from "./services/tally.ts";
-import { noNamespace } from "./services/namespace.ts";
-import { isMissing } from "../support/missing.ts";
-
-/** All at once take half a minute, most of it spent waiting for caches; on a busy machine much more. */
-const timeLimitMs = 600_000;
-
-/** A container may refuse namespaces, and CI cannot install those. */
-function isSkipped(why: string | null): boolean {
-  if (why === null || why !== noNamespace()) return isMissing(why);
-  console.warn(`SKIPPED: ${why}`);
-  return true;
-}
-
-const tried = parts.map((part) => ({ ...part, isSkipped: isSkipped(part.skipped()) }));
 
 describe("services", () => {
-  const fixture = new Fixture();
-  /** Two clients of Consul would share one agent, and change each other's indexes. */
-  const apart = new Fixture();
-
-  beforeAll(async () => {
-    await Promise.all([fixture.begin(), apart.begin()]);
-  });
-
-  afterAll(async () => {
-    await endPrograms();
-    await Promise.all([fixture.end(), apart.end()]);
-    endLaunched();
-  });
+  const fixture = testClients(isInGate);
 
   it("that says anything else is noticed", async () => {
     const tally = new Tally("a client");
@@ -54,16 +23,5 @@ describe("services", () => {
     expect((await outcomeOf(throws, { fixture, long: false })).mismatches).toEqual([
       expect.stringContaining("it broke"),
     ]);
-  });
-
-  describe.concurrent("under", () => {
-    for (const part of tried) {
-      it.skipIf(part.isSkipped)(part.client, { timeout: timeLimitMs }, async () => {
-        const own = part.client === "python3-consul" ? apart : fixture;
-        const { mismatches, assertions } = await outcomeOf(part, { fixture: own, long: false });
-        expect(mismatches).toEqual([]);
-        expect(assertions).toBeGreaterThan(0);
-      });
-    }
   });
 });

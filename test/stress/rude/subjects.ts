@@ -1,6 +1,6 @@
 /**
  * The things that clients wait for. Each subject creates one, gives the real values for the fields of a request, and
- * makes the awaited change happen. `test/stress/rude-subjects.test.ts` fails if a route waits without a subject.
+ * makes the awaited change happen. The tests `test/stress/rude-subjects.*` fail if a route waits without a subject.
  */
 import { valueAt } from "../requests/fields.ts";
 
