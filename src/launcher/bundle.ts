@@ -1,6 +1,8 @@
 /** Bundles `workers/gateway.ts` and its imports into one module. Modules that the runtime provides are left out. */
 import { build } from "esbuild";
-import { readFileSync } from "node:fs";
+import { hash, randomUUID } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { withApiDocument } from "./api-document.ts";
 import { withConsole } from "./console.ts";
@@ -19,9 +21,25 @@ export const localWorker: { readonly entry: string; readonly imports: readonly s
 };
 
 export async function bundleWorker(entry: string, outfile: string): Promise<void> {
-  // The test suite bundles the Worker once, and passes the file in this variable.
-  const bundled = process.env["SYNOD_BUNDLED_WORKER"];
-  if (bundled !== undefined && entry === gatewayEntry) return writeFile(outfile, readFileSync(bundled));
+  const shared = sharedBundleOf(entry);
+  if (shared === null) return writeFile(outfile, await bundleOf(entry));
+  if (!existsSync(shared)) {
+    const draft = `${shared}.${randomUUID()}`;
+    writeFileSync(draft, await bundleOf(entry));
+    renameSync(draft, shared);
+  }
+  writeFile(outfile, readFileSync(shared));
+}
+
+/** A run of the tests keeps bundles in a folder of its own, but only those whose sources no test changes. */
+function sharedBundleOf(entry: string): string | null {
+  const builds = process.env["SYNOD_TEST_BUILDS"];
+  if (builds === undefined) return null;
+  const isConstant = [fileURLToPath(new URL("workers/", root)), builds].some((folder) => entry.startsWith(folder));
+  return isConstant ? join(builds, `${hash("sha256", entry)}.js`) : null;
+}
+
+async function bundleOf(entry: string): Promise<Uint8Array> {
   const { outputFiles } = await build({
     entryPoints: [entry],
     write: false,
@@ -37,7 +55,7 @@ export async function bundleWorker(entry: string, outfile: string): Promise<void
   });
   const [module] = outputFiles;
   if (module === undefined) throw new Error("one module is built");
-  writeFile(outfile, module.contents);
+  return module.contents;
 }
 
 /** The compatibility date of the deployment, which determines the behaviour of the runtime. */

@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { bundleCommand } from "../../scripts/package/bundles.ts";
+import { linkCommand } from "../support/shared-builds.ts";
 import { startSingle, type Single } from "../../src/launcher/single.ts";
 import { receiptHash } from "../../src/client/time/receipts.ts";
 import { decodeReceipt, receiptJson, statementBytes } from "../../src/time/receipt.ts";
@@ -21,7 +21,7 @@ let synod: Single;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "synod-cli-"));
   command = join(directory, "synod.mjs");
-  await bundleCommand(command);
+  await linkCommand(command);
   synod = await startSingle({ dataDir: join(directory, "data"), port: 0 });
 });
 

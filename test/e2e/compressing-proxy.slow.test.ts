@@ -3,13 +3,14 @@ import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { compatibilityDate } from "../../src/launcher/bundle.ts";
+import { bundleWorker, compatibilityDate, gatewayEntry } from "../../src/launcher/bundle.ts";
+import { builtOnce } from "../support/shared-builds.ts";
 
 let miniflare: Miniflare;
 let url: URL;
 
 beforeAll(async () => {
-  const path = process.env["SYNOD_BUNDLED_WORKER"] ?? "";
+  const path = await builtOnce("gateway.js", async (outfile) => bundleWorker(gatewayEntry, outfile));
   const objects = ["Acceptor", "Replica", "Clock", "Checker"].map(
     (name) => [name.toUpperCase(), { className: name, useSQLite: true }] as const,
   );

@@ -9,7 +9,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { bundleCommand } from "../../scripts/package/bundles.ts";
+import { linkCommand } from "../support/shared-builds.ts";
 import { declarationsOf } from "../../scripts/package/declarations.ts";
 import { launch, type Launched } from "../releases/recorded/launch.ts";
 import { blocksOf, commentExamplesIn, examplesOf, manualPages, patternOf, programName } from "./support/manual-page.ts";
@@ -41,7 +41,7 @@ beforeAll(async () => {
     symlinkSync(join(root, "node_modules", name), join(directory, "node_modules", name));
   }
   write("bin/synod", `#!/bin/sh\nexec node "${join(directory, "synod.mjs")}" "$@"\n`, 0o755);
-  await bundleCommand(join(directory, "synod.mjs"));
+  await linkCommand(join(directory, "synod.mjs"));
   for (const page of [...manualPages, ...examplePages]) {
     mkdirSync(join(directory, nameOf(page)));
     for (const [at, block] of blocksOf(page).entries()) {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { bundleCommand } from "../../scripts/package/bundles.ts";
+import { linkCommand } from "../support/shared-builds.ts";
 import { startCluster, type Cluster } from "../../src/launcher/cluster.ts";
 import { ask, eventually, put, statusOf, urlOf } from "../support/processes/gateway.ts";
 import type { Example } from "./support/manual-page.ts";
@@ -20,7 +20,7 @@ const [command, dataDir] = [join(directory, "synod.mjs"), join(directory, "data"
 let cluster: Cluster;
 
 beforeAll(async () => {
-  await bundleCommand(command);
+  await linkCommand(command);
   cluster = await startCluster({ spare: ["eeur", "apac", "oc"], controlPort: 0, dataDir });
 });
 afterAll(async () => {

@@ -1,13 +1,14 @@
-/** Bundles the Worker once for all tests with processes, which start more than fifty servers. Vitest's global setup. */
-import { mkdtempSync, rmSync } from "node:fs";
+/**
+ * Vitest's global setup. Creates the folder in which the tests with processes share their builds, because they start
+ * hundreds of servers and commands. Each run has a new folder, so no build is stale. The first test that needs a build makes it.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bundleWorker, gatewayEntry } from "../../src/launcher/bundle.ts";
 
-export async function setup(): Promise<() => void> {
-  const directory = mkdtempSync(join(tmpdir(), "synod-bundle-"));
-  const bundle = join(directory, "gateway.js");
-  await bundleWorker(gatewayEntry, bundle);
-  process.env["SYNOD_BUNDLED_WORKER"] = bundle;
-  return () => rmSync(directory, { recursive: true });
+export function setup(): () => void {
+  const directory = mkdtempSync(join(tmpdir(), "synod-builds-"));
+  writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
+  process.env["SYNOD_TEST_BUILDS"] = directory;
+  return () => rmSync(directory, { recursive: true, force: true });
 }

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, onTestFinished } from "vitest";
-import { bundleCommand } from "../../../scripts/package/bundles.ts";
+import { linkCommand } from "../../support/shared-builds.ts";
 import { Synod } from "../../../src/client/index.ts";
 import { servedSynod, type Served } from "../../support/served.ts";
 import { FaultyProxy } from "../../support/processes/faulty-proxy.ts";
@@ -27,7 +27,7 @@ export function commandFixture() {
   let synod: Synod;
 
   beforeAll(async () => {
-    await bundleCommand(command);
+    await linkCommand(command);
     server = await servedSynod();
     synod = new Synod(server.url);
   });

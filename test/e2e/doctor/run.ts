@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { bundleCommand } from "../../../scripts/package/bundles.ts";
+import { linkCommand } from "../../support/shared-builds.ts";
 import { served, type Served } from "../../support/served.ts";
 import { tapOption } from "../../support/runtime-warnings/collector.ts";
 
@@ -43,7 +43,7 @@ export function useDoctor(): Doctor {
   const directory = mkdtempSync(join(tmpdir(), "synod-doctor-"));
   const command = join(directory, "synod.mjs");
   const children: ChildProcess[] = [];
-  beforeAll(async () => bundleCommand(command));
+  beforeAll(async () => linkCommand(command));
   afterAll(() => {
     for (const child of children) child.kill("SIGKILL");
     rmSync(directory, { recursive: true, force: true });

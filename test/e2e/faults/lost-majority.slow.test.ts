@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { bundleCommand } from "../../../scripts/package/bundles.ts";
+import { linkCommand } from "../../support/shared-builds.ts";
 import type { Line } from "../../../src/backup/lines.ts";
 import { Synod } from "../../../src/client/index.ts";
 import type { BackupPageJson } from "../../../src/client/json-types.ts";
@@ -28,7 +28,7 @@ const largeValue = (at: number): Buffer =>
 
 const directory = mkdtempSync(join(tmpdir(), "synod-lost-"));
 const command = join(directory, "synod.mjs");
-beforeAll(async () => bundleCommand(command));
+beforeAll(async () => linkCommand(command));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 async function run(url: string, line: string, input = ""): Promise<{ code: number | null; text: string }> {

@@ -2,14 +2,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
-import { bundleCommand, bundleEtcd } from "../../../scripts/package/bundles.ts";
 import { localWorker } from "../../../src/launcher/bundle.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { Disks } from "../../stress/chaos/faults/disks.ts";
 import { tapOption } from "../../support/runtime-warnings/collector.ts";
+import { buildEtcdServer, buildsFolder, linkCommand } from "../../support/shared-builds.ts";
 
 const rootToken = "Zq7vN2kX9mB4tR8wL5cH3jF6yD1sP0gA";
 
@@ -80,12 +79,11 @@ type StartSite = (skip?: (why: string) => never) => Promise<Site>;
 
 /** Builds the command before the tests of the file. */
 export function useSites(): StartSite {
-  const built = mkdtempSync(join(tmpdir(), "synod-signals-"));
+  const built = mkdtempSync(join(buildsFolder(), "signals-"));
   const [command, entry] = [join(built, "synod.mjs"), join(built, "worker.js")];
   beforeAll(async () => {
     writeFileSync(entry, workerText);
-    writeFileSync(join(built, "package.json"), '{ "type": "module" }');
-    await Promise.all([bundleCommand(command), bundleEtcd(join(built, "etcd.js"))]);
+    await Promise.all([linkCommand(command), buildEtcdServer()]);
   });
   afterAll(() => rmSync(built, { recursive: true, force: true }));
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll } from "vitest";
-import { buildPackage } from "../../../scripts/package/build.ts";
+import { pack } from "../../../scripts/package/pack.ts";
 
 export const root: string = resolve(import.meta.dirname, "../../..");
 
@@ -27,7 +27,8 @@ export function useBuiltPackage(): BuiltPackage {
   const dist = join(project, "node_modules/synod/dist");
 
   beforeAll(async () => {
-    await buildPackage(dist);
+    const { source } = await pack(project);
+    cpSync(join(source, "dist"), dist, { recursive: true });
     cpSync(join(root, "package.json"), join(dist, "../package.json"));
     for (const name of ["workerd", "vitest", "hono", "@cloudflare"])
       symlinkSync(join(root, "node_modules", name), join(project, "node_modules", name));

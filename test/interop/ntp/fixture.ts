@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { resolve } from "node:path";
 import { served, type Served } from "../../support/served.ts";
+import { commandOrSources } from "../../support/shared-builds.ts";
 import { freeUdpPort } from "./tools.ts";
 
 /** @param ahead each region's offset from this machine's clock in ms, or null if its time is unknown. */
@@ -36,9 +36,8 @@ export interface Bridge {
   readonly stop: () => Promise<number | null>;
 }
 
-const program = resolve(import.meta.dirname, "../../../src/cli/main.ts");
-
 export async function startBridge(from: string, port?: number): Promise<Bridge> {
+  const program = await commandOrSources();
   const chosen = port ?? (await freeUdpPort());
   const listen = `127.0.0.1:${chosen}`;
   const child = spawn(process.execPath, [program, "ntp", "--listen", listen, "--from", from], {

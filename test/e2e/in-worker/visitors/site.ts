@@ -2,13 +2,16 @@
  * Runs an app in workerd, with visitors who can leave. `wrangler dev` and Miniflare's usual port hide a disconnect, so the
  * visitors connect to the Worker's own socket. workerd notices only a reset, and no ordinary close.
  */
+import { hash } from "node:crypto";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { withApiDocument } from "../../../../src/launcher/api-document.ts";
 import { withConsole } from "../../../../src/launcher/console.ts";
+import { builtOnce } from "../../../support/shared-builds.ts";
 
 const root = resolve(import.meta.dirname, "../../../..");
 const workerFolder = join(import.meta.dirname, "worker");
@@ -38,26 +41,32 @@ export interface Site {
 }
 
 /** Bundles a Worker with Synod's objects, and with Cloudflare's limit of `waitUntil`. */
-async function modulesOf(entry: string): Promise<object> {
+async function bundleApp(entry: string, outfile: string): Promise<void> {
   const contents = `
     import app from ${JSON.stringify(entry)};
     import { withLimitedWaitUntil } from "./wait-until.ts";
     export * from ${JSON.stringify(entry)};
     export { Acceptor, Checker, Clock, Replica } from "./distant-objects.ts";
     export default withLimitedWaitUntil(app);`;
-  const { outputFiles } = await build({
+  await build({
     stdin: { contents, resolveDir: workerFolder },
     alias: { synod: join(root, "src/client/index.ts"), "synod/worker": join(root, "workers/package.ts") },
     nodePaths: [join(root, "node_modules")],
     bundle: true,
-    write: false,
+    outfile,
     format: "esm",
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
     plugins: [withConsole, withApiDocument],
   });
-  const modules = [{ type: "ESModule", path: join(workerFolder, "index.js"), contents: outputFiles[0]?.text }];
+}
+
+async function modulesOf(entry: string): Promise<object> {
+  // Some tests write their own apps, so the name depends on the text too.
+  const name = `app-${hash("sha256", entry + readFileSync(entry, "utf8"))}.js`;
+  const contents = readFileSync(await builtOnce(name, async (outfile) => bundleApp(entry, outfile)), "utf8");
+  const modules = [{ type: "ESModule", path: join(workerFolder, "index.js"), contents }];
   return { modules, modulesRoot: workerFolder };
 }
 
