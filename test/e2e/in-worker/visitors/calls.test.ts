@@ -12,6 +12,8 @@ const leastRounds = 10;
 /** On a busy machine, many resets arrive before the call or after it. Further rounds make up for them. */
 const mostRounds = 200;
 const wantedInside = 4;
+/** After one slow measurement, rounds are long, and nearly all visitors leave after the call. So it is repeated. */
+const roundsPerMeasurement = 5;
 
 /**
  * The visitors of a row who have left inside its call. The runtime has cancelled their routes, unless the row is one that
@@ -46,12 +48,16 @@ describe.each(arrangements)("[G56] visitors who leave harm no patient visitor: %
   it.concurrent.for(Object.entries(rows))("%s", async ([name, row], { expect }) => {
     const random = new RandomStream(firstSeed + Object.keys(rows).indexOf(name));
     await site.visit(`/${name}/${name}-warm`);
-    const began = performance.now();
-    expect(await site.visit(`/${name}/${name}-alone`)).toEqual(row.expected);
-    const callMs = performance.now() - began;
+    async function measureCall(round: number): Promise<number> {
+      const began = performance.now();
+      expect(await site.visit(`/${name}/${name}-alone-${round}`)).toEqual(row.expected);
+      return performance.now() - began;
+    }
 
+    let callMs = 0;
     for (let round = 0; round < mostRounds; round += 1) {
       if (round >= leastRounds && (await leftInside(site, arrangement, name, row)).length >= wantedInside) break;
+      if (round % roundsPerMeasurement === 0) callMs = await measureCall(round);
       const [leaveMs, followMs] = [random.between(0, callMs), random.between(0, callMs)];
       expect(await playRound(site, `/${name}/${name}-${round}`, leaveMs, followMs)).toEqual(row.expected);
     }
