@@ -1,5 +1,11 @@
-/** Two ways to run a property of fast-check, besides the plain `assert`. */
+/** The size of a costly property of fast-check, and two ways to run one besides the plain `assert`. */
 import * as fc from "fast-check";
+
+/** `.ci/full` sets this variable. The gate and the twins do not. */
+export const isWholeSize: boolean = process.env["SYNOD_PROPERTIES"] === "whole";
+
+/** Scales a number of runs, or a count that grows with it. The gate makes the first quarter of the runs. */
+export const sized = (whole: number): number => (isWholeSize ? whole : Math.ceil(whole / 4));
 
 /** Options that put the failed assertion into the error's message, where the check of a twin looks for it. */
 export const withErrorInReport = {

@@ -18,7 +18,7 @@ import { checkRegisters, checkStore, storeModel } from "../../support/linearizab
 import { apply, emptyStore, isLinearizable } from "../../support/linearizability/oracle.ts";
 import { checkTransactions, named, transactionModel } from "../../support/linearizability/transaction-model.ts";
 import { prepare } from "../../support/linearizability/unknown-outcomes.ts";
-import { detailsOf } from "../../support/properties.ts";
+import { detailsOf, sized } from "../../support/properties.ts";
 
 const conditions: fc.Arbitrary<Condition> = fc.oneof(
   { weight: 3, arbitrary: fc.constant<Condition>({ type: "always" }) },
@@ -160,7 +160,7 @@ async function compare(
       const known = calls.filter((call) => call.output !== null);
       if (expected === "linearizable" && !isLinearizable(known)) tally.neededUnknown += 1;
     }),
-    { numRuns },
+    { numRuns: sized(numRuns) },
   );
   if (process.env["TALLY"]) console.log(tally);
   return tally;
@@ -168,24 +168,24 @@ async function compare(
 
 test("one key: the verdicts agree", async () => {
   const tally = await compare(["x"], checkRegisters, 6000);
-  expect(tally.linearizable).toBeGreaterThan(1500);
-  expect(tally.violated).toBeGreaterThan(1000);
-  expect(tally.neededUnknown).toBeGreaterThan(150);
+  expect(tally.linearizable).toBeGreaterThan(sized(1500));
+  expect(tally.violated).toBeGreaterThan(sized(1000));
+  expect(tally.neededUnknown).toBeGreaterThan(sized(150));
 });
 
 test("two keys and lists: the verdicts on the whole store agree", async () => {
   const tally = await compare(["x", "y"], checkStore, 4000);
-  expect(tally.linearizable).toBeGreaterThan(1000);
-  expect(tally.violated).toBeGreaterThan(700);
-  expect(tally.neededUnknown).toBeGreaterThan(50);
+  expect(tally.linearizable).toBeGreaterThan(sized(1000));
+  expect(tally.violated).toBeGreaterThan(sized(700));
+  expect(tally.neededUnknown).toBeGreaterThan(sized(50));
 });
 
 test("two keys and transactions: the verdicts on the whole store agree", async () => {
   const keys = ["x", "y"];
   const tally = await compare(keys, checkStore, 3000, histories(keys, transactional));
-  expect(tally.linearizable).toBeGreaterThan(700);
-  expect(tally.violated).toBeGreaterThan(500);
-  expect(tally.neededUnknown).toBeGreaterThan(50);
+  expect(tally.linearizable).toBeGreaterThan(sized(700));
+  expect(tally.violated).toBeGreaterThan(sized(500));
+  expect(tally.neededUnknown).toBeGreaterThan(sized(50));
 });
 
 test("without transactions the two models of the whole store agree", async () => {
@@ -205,7 +205,7 @@ test("the model's counter saves work and changes no verdict", async () => {
       const quick = checkLinearizable({ ...without, ...(counter && { counter }) }, prepared);
       expect(checkLinearizable(without, prepared).type).toBe(quick.type);
     }),
-    { numRuns: 2000 },
+    { numRuns: sized(2000) },
   );
 });
 

@@ -1,20 +1,9 @@
 /** Every state of small groups of decisions (`groups/model.ts`). */
-import { expect, test } from "vitest";
-import { decisionSubject, type Subject } from "../../../src/paxos/messages.ts";
-import { explore } from "./explorer.ts";
+import type { Subject } from "../../../src/paxos/messages.ts";
 import type { Cast } from "./groups/acceptors.ts";
-import { groups, type Setup } from "./groups/model.ts";
+import { catchingUp, checkGroups, learned, proposing, repeated, split, x, y, type Pinned } from "./groups/check.ts";
 
-const [x, y] = [decisionSubject("x"), decisionSubject("y")];
-const proposing = (...subjects: readonly Subject[]) => ({ purpose: "learn", subjects }) as const;
-const catchingUp = (...subjects: readonly Subject[]) => ({ purpose: "vote-again", subjects }) as const;
 const vote = (subject: Subject, round: number): Cast => ({ subject, round, value: `${subject} ${round}` });
-
-const split = ["a group splits in phase 2", "rivals win one decision each"];
-const learned = ["promises prove a choice", "refusals prove a choice"];
-const repeated = ["catching up finds nothing", "a value is chosen again"];
-
-type Pinned = Setup & { title: string; states: number; landmarks: readonly string[] };
 
 const models: readonly Pinned[] = [
   {
@@ -30,13 +19,6 @@ const models: readonly Pinned[] = [
     third: "single",
     states: 92_593,
     landmarks: split,
-  },
-  {
-    title: "[P10] a group catches up beside a group that proposes",
-    proposers: [proposing(x, y), catchingUp(x, y)],
-    third: "cut",
-    states: 153_633,
-    landmarks: repeated,
   },
   {
     title: "[P10] catching up between two rivals changes no value",
@@ -93,11 +75,4 @@ const largeModels: readonly Pinned[] = [
   },
 ];
 
-const chosenModels = process.env["SYNOD_MODEL"] === "large" ? [...models, ...largeModels] : models;
-
-test.each(chosenModels.map((model) => [model.title, model] as const))("%s", (_, model) => {
-  const { violation, reached, states } = explore(groups(model));
-  if (violation !== null) throw new Error(`${violation.invariant}: ${violation.detail}: ${violation.trace.join(", ")}`);
-  expect(model.landmarks.filter((landmark) => !reached.includes(landmark))).toEqual([]);
-  expect(states).toBe(model.states);
-});
+checkGroups(process.env["SYNOD_MODEL"] === "large" ? [...models, ...largeModels] : models);

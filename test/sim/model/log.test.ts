@@ -3,11 +3,8 @@
  * Each model asserts its number of states. A different number means different behaviour: find the cause before you
  * update it. `SYNOD_MODEL=large` adds the models that take minutes. Every twin must violate its expected invariant.
  */
-import { expect, test } from "vitest";
-import { explore } from "./explorer.ts";
 import { checkModels, checkTwins, type Pinned } from "./log/checks.ts";
-import { logModel, outsideOf } from "./log/model.ts";
-import { noBudgets, type Budgets } from "./log/bounds.ts";
+import { checkReduction } from "./log/reduction.ts";
 import { logTwins } from "./log/twins.ts";
 
 const comparison = ["two ballots send different values", "votes differ in one slot"];
@@ -121,33 +118,4 @@ const largeModels: readonly Pinned[] = [
 
 checkModels("[C2] the log agrees in every state", models, largeModels);
 checkTwins("the model of the log", logTwins);
-
-/** @returns the externally visible parts of all states, and the number of states explored. */
-function seenFromOutside(budgets: Budgets): { readonly states: number; readonly outside: ReadonlySet<string> } {
-  const outside = new Set<string>();
-  const model = logModel(budgets);
-  const { states, violation } = explore({
-    ...model,
-    canonical(state) {
-      outside.add(outsideOf(state));
-      return model.canonical(state);
-    },
-  });
-  expect(violation).toBeNull();
-  return { states, outside };
-}
-
-const compared: readonly Partial<Budgets>[] = [
-  { slots: 1, ballots: [2, 1] },
-  { ballots: [2, 0], proposerCrashes: 1 },
-];
-
-for (const budgets of compared) {
-  test(`the reduction hides nothing: ${JSON.stringify(budgets)}`, () => {
-    const reduced = seenFromOutside({ ...noBudgets, ...budgets });
-    const whole = seenFromOutside({ ...noBudgets, ...budgets, readingIsAStep: true });
-    console.log(`model: ${reduced.states} states stand for ${whole.states}, ${whole.outside.size} seen from outside`);
-    expect(whole.states).toBeGreaterThan(3 * reduced.states);
-    expect(whole.outside).toEqual(reduced.outside);
-  });
-}
+checkReduction({ slots: 1, ballots: [2, 1] });

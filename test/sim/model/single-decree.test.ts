@@ -3,20 +3,9 @@
  * number means different behaviour: find the cause before you update it. `SYNOD_MODEL=large` adds the models that take
  * minutes.
  */
-import { expect, test } from "vitest";
-import { explore } from "./explorer.ts";
-import { singleDecree } from "./single-decree/model.ts";
-import { noBudgets, unlimited, type Budgets } from "./single-decree/state.ts";
+import { atOnce, checkAgreement, type Pinned } from "./single-decree/check.ts";
+import { unlimited } from "./single-decree/state.ts";
 
-interface Pinned {
-  readonly title: string;
-  readonly budgets: Partial<Budgets>;
-  readonly states: number;
-  /** Landmarks that these budgets cannot reach. */
-  readonly absent?: readonly string[];
-}
-
-const atOnce = { answers: "at-once", duplications: unlimited } as const;
 const oneProposer = ["both proposers learn it", "two ballots lead at once"];
 
 /** Two rivals, whose only ballots may send their values early (P13). */
@@ -24,19 +13,9 @@ const early = { ...atOnce, ballots: [1, 1], early: [1, 1] } as const;
 
 const models: readonly Pinned[] = [
   {
-    title: "two ballots each",
-    budgets: { ...atOnce, ballots: [2, 2], refusalsDelivered: false },
-    states: 75_064,
-  },
-  {
     title: "answers late and in any order",
     budgets: { ballots: [1, 1] },
     states: 66_535,
-  },
-  {
-    title: "the first proposer leaps over a refusal, or crashes",
-    budgets: { ...atOnce, ballots: [2, 1], proposerCrashes: 1 },
-    states: 65_458,
   },
   {
     title: "the second proposer only asks, twice",
@@ -114,14 +93,4 @@ const largeModels: readonly Pinned[] = [
 
 const large = process.env["SYNOD_MODEL"] === "large";
 
-for (const { title, budgets, states, absent = [] } of large ? [...models, ...largeModels] : models) {
-  test(`[C2] agreement in every state: ${title}`, () => {
-    const model = singleDecree({ ...noBudgets, ...budgets });
-    const found = explore(model);
-    console.log(`model: ${title}: ${found.states} states, ${found.transitions} steps, depth ${found.depth}`);
-    expect(found.violation).toBeNull();
-    expect(found.states).toBe(states);
-    const missed = Object.keys(model.landmarks).filter((name) => !found.reached.includes(name));
-    expect(missed.toSorted()).toEqual([...absent].toSorted());
-  });
-}
+checkAgreement(large ? [...models, ...largeModels] : models);

@@ -8,14 +8,17 @@ import { operationsOf, type ApiDocument } from "../../../scripts/api/document.ts
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 import { permissions as consul } from "../../../workers/compat/consul/permissions.ts";
 import { calls as etcd } from "../../../workers/compat/etcd/permissions.ts";
+import { isWholeSize, sized } from "../../support/properties.ts";
 import { unsentParameters } from "./leaks/parameters.ts";
 import { generators, monitorRequests, notGenerated, notSent } from "./leaks/requests.ts";
 import { runSeed, type Result } from "./leaks/run.ts";
-import { seedsPerRound } from "./leaks/plan.ts";
+import { firstSeedOfGate, seedsPerRound } from "./leaks/plan.ts";
 
 const document = JSON.parse(openApiText) as ApiDocument;
 const chosen = process.env["SEEDS"];
-const [first = 1, last = first] = (chosen ?? `1-${seedsPerRound}`).split("-").map(Number);
+const [first = 1, last = first] = (chosen ?? `${isWholeSize ? 1 : firstSeedOfGate}-${seedsPerRound}`)
+  .split("-")
+  .map(Number);
 const generated = [...new Set([...Object.values(generators), monitorRequests].flatMap((some) => Object.keys(some)))];
 
 it("each declared route is generated, or has a reason", () => {
@@ -45,10 +48,12 @@ it("[Z26, Z27] a token learns and changes only what its rules allow", { timeout:
     if (result.violation !== null) expect.fail(`${result.violation}\nreplay: ${replay}`);
     results.push(result);
   }
-  if (chosen === undefined) expectExercised(results);
+  if (chosen !== undefined) return;
+  expectExercised(results);
+  if (isWholeSize) expectEachRouteSucceeded(results);
 });
 
-function expectExercised(results: readonly Result[]): void {
+function expectEachRouteSucceeded(results: readonly Result[]): void {
   const exchanges = results.flatMap((result) => result.exchanges);
   const succeeded = new Set(exchanges.filter(({ received }) => received.status < 300).map(({ route }) => route));
   const advice =
@@ -57,6 +62,12 @@ function expectExercised(results: readonly Result[]): void {
     generated.filter((route) => !succeeded.has(route)),
     advice,
   ).toEqual([]);
-  expect(exchanges.filter(({ received }) => received.status === 403).length).toBeGreaterThan(exchanges.length / 10);
+}
+
+function expectExercised(results: readonly Result[]): void {
+  const exchanges = results.flatMap((result) => result.exchanges);
+  // The specialists are seldom refused, and they are a larger part of the gate's seeds.
+  const refused = exchanges.filter(({ received }) => received.status === 403);
+  expect(refused.length).toBeGreaterThan(sized(exchanges.length / 10));
   expect(results.filter(({ hiddenItems, protectedItems }) => hiddenItems < 10 || protectedItems < 10)).toEqual([]);
 }

@@ -2,6 +2,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { InstanceJson } from "../../../src/client/json-types.ts";
+import { sized } from "../../support/properties.ts";
 import { ConsulGateway } from "../../support/gateway/consul.ts";
 
 const json = { "content-type": "application/json" };
@@ -47,5 +48,6 @@ it("[S36] writers of different fields lose nothing, and only the owner's patch r
       store.skip(20_000);
       expect((await gateway.send("GET", path)).status).toBe(hasOwner ? 200 : 404);
     }),
+    { numRuns: sized(100) },
   );
 });

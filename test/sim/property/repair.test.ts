@@ -11,7 +11,7 @@ import { failed as failedUpdate } from "../../support/store/job-driver.ts";
 import { Flows, queue, type Task } from "../../support/store/workflow-driver.ts";
 import { backUp, restore } from "../../unit/store/restore/driver.ts";
 import { cleanUp, histories, Player, type History, type Observer } from "./repair-histories.ts";
-import { withErrorInReport } from "../../support/properties.ts";
+import { sized, withErrorInReport } from "../../support/properties.ts";
 
 /** To shrink a failure, remove `endOnFailure`: that takes hundreds of runs. */
 const options = { seed: firstSeed, endOnFailure: true, ...withErrorInReport };
@@ -69,7 +69,7 @@ test("[J95] [J96] no job that is done runs again without `from`, and only tolera
     expect(flows.state.dead, "a replaced job stays dead").toBe(tolerated);
     flows.sql.close();
   });
-  await fc.assert(property, { ...options, numRuns: 200 });
+  await fc.assert(property, { ...options, numRuns: sized(200) });
 });
 
 /** Applies each batch to the store of a release, too. */
@@ -106,7 +106,7 @@ test("[L3] under semantics 9, each batch gives the outcomes and the bytes of ver
     const older = new Released({ limits: { jobCommandKeys: history.jobCommandKeys } });
     new Player(new BesideRelease(older), history).play();
   });
-  await fc.assert(property, { ...options, numRuns: 20 });
+  await fc.assert(property, { ...options, numRuns: sized(20) });
 });
 
 const dead = failedUpdate({ retry: false });

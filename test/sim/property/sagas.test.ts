@@ -4,6 +4,7 @@
  */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
+import { sized } from "../../support/properties.ts";
 import { done, failed } from "../../support/store/job-driver.ts";
 import { Flows, queue } from "../../support/store/workflow-driver.ts";
 
@@ -55,6 +56,6 @@ it.for([11, 12])("[J104] [J109] under semantics %d, a run that is done has no un
     expect([...effects].toSorted(), "a run is done without the effect of a step").toEqual(names);
     if (wasUndone) seen.repaired += 1;
   });
-  await fc.assert(property, { numRuns: 150 });
+  await fc.assert(property, { numRuns: sized(150) });
   expect([seen.refused > 0, seen.repaired > 0]).toEqual([true, semantics === 11]);
 });

@@ -23,7 +23,7 @@ import {
 } from "./store-drafts.ts";
 import { StoreModel } from "./store-model.ts";
 import { inOrder, rangeOf } from "./transaction-model.ts";
-import { detailsOf } from "../../support/properties.ts";
+import { detailsOf, sized } from "../../support/properties.ts";
 
 const everything: KeyRange = { key: "\0" as ByteString, end: "\u00ff" as ByteString };
 
@@ -429,7 +429,7 @@ describe("the codec", () => {
           model.apply(batch);
         }
       }),
-      runs,
+      { numRuns: sized(runs.numRuns) },
     );
   });
 

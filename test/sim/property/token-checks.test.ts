@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { beforeEach, expect, it } from "vitest";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { endMs, play, type Change, type Played, type Script, type Use } from "./token-checks.ts";
-import { withErrorInReport } from "../../support/properties.ts";
+import { sized, withErrorInReport } from "../../support/properties.ts";
 
 beforeEach(digestAtOnce);
 
@@ -49,7 +49,7 @@ const check = async (
 ): Promise<void> =>
   fc.assert(
     fc.property(arbitrary, async (script) => judge(await play(script))),
-    { numRuns: 1_500, examples, ...withErrorInReport },
+    { numRuns: sized(1_500), examples, ...withErrorInReport },
   );
 
 const endOf = ({ states }: Played, version: number): number =>

@@ -48,6 +48,9 @@ const specialists: readonly (readonly [Subject, Rule["may"], RegExp, "all names"
 /** The last seeds of each round are those of the specialists, and then that of a monitor. */
 export const seedsPerRound = 2 * turns.length + specialists.length + 1;
 
+/** From this seed on, a round still has random rules for each subject. */
+export const firstSeedOfGate = turns.length + turns.indexOf("events");
+
 export function planOf(seed: number): Plan {
   if (seed % seedsPerRound === 0) {
     const grants = new Grants([{ ns: "n*", on: "store", may: ["read"] }]);
