@@ -86,7 +86,7 @@ export default defineConfig({
           expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          include: ["test/runtime/**/*.test.ts"],
+          include: ["test/runtime/**/*.test.ts", "test/e2e/runtime/*.test.ts"],
           tags,
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
@@ -116,7 +116,11 @@ export default defineConfig({
           ...native,
           name: "processes",
           // The folders in `package` that have tests also have their own packages, and their own Vitest.
-          include: ["test/{repo,e2e,releases,stress,interop}/**/*.test.ts", "test/package/*.test.ts"],
+          include: [
+            "test/{repo,releases,stress,interop}/**/*.test.ts",
+            "test/{e2e,package}/*.test.ts",
+            "test/e2e/!(runtime)/**/*.test.ts",
+          ],
           setupFiles: [...native.setupFiles, "test/support/runtime-warnings/fail-tests.ts"],
           tags,
           globalSetup: ["test/support/bundle-once.ts"],

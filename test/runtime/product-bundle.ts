@@ -17,7 +17,7 @@ declare module "vitest" {
 }
 
 /** @returns the paths below `root` of the product's modules that the test files import, also through their helpers. */
-async function importedModules({ config: { root, setupFiles } }: TestProject): Promise<readonly string[]> {
+async function importedModules({ config: { root, include, setupFiles } }: TestProject): Promise<readonly string[]> {
   const found = new Set<string>();
   const collector: Plugin = {
     name: "collector",
@@ -31,7 +31,7 @@ async function importedModules({ config: { root, setupFiles } }: TestProject): P
   };
   await build({
     absWorkingDir: root,
-    entryPoints: ["test/runtime/**/*.test.ts", ...setupFiles],
+    entryPoints: [...include, ...setupFiles],
     outdir: "unused",
     write: false,
     bundle: true,

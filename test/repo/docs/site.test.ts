@@ -27,6 +27,6 @@ it("a page that the README omits joins the pages of its folder", () => {
 });
 
 it("a link to a source file leads to a page with its text", () => {
-  expect(pages.get("CONTRIBUTING.md")).toContain("](/source/test-suites-ts.md)");
-  expect(pages.get("source/test-suites-ts.md")).toContain("includedIn");
+  expect(pages.get("CONTRIBUTING.md")).toContain("](/source/bench-scorecard-accepted-ts.md)");
+  expect(pages.get("source/bench-scorecard-accepted-ts.md")).toContain("acceptedTrades");
 });

@@ -1,6 +1,6 @@
 /**
  * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The counts in
- * docs/internals/usage.md are these numbers. test/runtime/objects/checker.test.ts verifies that the object does no more than its plan.
+ * docs/internals/usage.md are these numbers. test/e2e/runtime/checker.test.ts verifies that the object does no more than its plan.
  *
  * Not counted here:
  * - Each standby adds one call and one row every 10 s, or fewer if the checks run less often.

@@ -7,8 +7,8 @@ import { byteString, utf8 } from "../../../src/support/bytes.ts";
 import type { Route } from "../../../workers/http/routing/declaration.ts";
 import { BucketArchive } from "../../../workers/features/backup/bucket.ts";
 import { routes } from "../../../workers/gateway/routes.ts";
-import { freshNamespace, get, send } from "../api.ts";
-import { Stream } from "../watching.ts";
+import { freshNamespace, get, send } from "../../runtime/api.ts";
+import { Stream } from "../../runtime/watching.ts";
 
 async function sendExample(namespace: string, route: Route | undefined): Promise<Response> {
   if (route === undefined) throw new Error("an example follows a route that does not exist");

@@ -1,7 +1,7 @@
 /** The option `prefer`, on virtual time. Synod and the instances are scripted. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Synod, type ServiceFetchOptions, type ServiceOptions } from "../../../src/client/index.ts";
-import { useVirtualTime } from "./scripted-server.ts";
+import { useVirtualTime } from "../../unit/client/scripted-server.ts";
 
 useVirtualTime();
 afterEach(() => void vi.unstubAllGlobals());

@@ -11,8 +11,19 @@ import type { InstanceName, Registration, ServiceName } from "../../../src/servi
 import { instanceRecord } from "../../../src/services/records.ts";
 import { isRejected } from "../../../src/services/validation.ts";
 import { applyTasks } from "../../../workers/features/services/services.ts";
-import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, put, putJson, send, until } from "../api.ts";
-import { contextWith } from "../contexts.ts";
+import {
+  expectProblem,
+  freshNamespace,
+  get,
+  jsonIn,
+  patiently,
+  postJson,
+  put,
+  putJson,
+  send,
+  until,
+} from "../../runtime/api.ts";
+import { contextWith } from "../../runtime/contexts.ts";
 
 const server = inject("checkedServer");
 let count = 0;

@@ -11,12 +11,12 @@ import {
 } from "cloudflare:test";
 import { env } from "cloudflare:workers";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { limits } from "../../../../src/support/limits.ts";
-import type { Bindings } from "../../../../workers/bindings.ts";
-import gateway from "../../../../workers/gateway.ts";
-import { expectProblem, freshNamespace, jsonIn, problemIn, put } from "../../api.ts";
-import { upgrade } from "../../sockets.ts";
-import { compact, remove, removeRange, replicaOf, Socket, transact, type Message } from "../../watching.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { Bindings } from "../../../workers/bindings.ts";
+import gateway from "../../../workers/gateway.ts";
+import { expectProblem, freshNamespace, jsonIn, problemIn, put } from "../../runtime/api.ts";
+import { upgrade } from "../../runtime/sockets.ts";
+import { compact, remove, removeRange, replicaOf, Socket, transact, type Message } from "../../runtime/watching.ts";
 
 const revisionsIn = ({ events }: Message): readonly unknown[] =>
   (events as readonly Message[]).map(({ modRevision }) => modRevision);
