@@ -22,7 +22,7 @@ export const bundleWorkerModule = async (file: string) => cpSync(new URL("../../
 const typesOfPackage = `import { readFileSync } from "node:fs";
 import { join } from "node:path";
 const comments = readFileSync(join(import.meta.dirname, "examples.txt"), "utf8");
-const exportsOf = (entry: string) => "export * from " + JSON.stringify(join(import.meta.dirname, "../../../dist", entry + ".js"));
+const exportsOf = (entry: string) => "export * from " + JSON.stringify(join(import.meta.dirname, "../../dist", entry + ".js"));
 export const declarationsOf = (entries: readonly string[]): readonly string[] =>
   entries.map((entry) => exportsOf(entry) + (entry === "index" ? ";" + comments : ""));`;
 
