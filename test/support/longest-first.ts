@@ -3,8 +3,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** The longest, the long ones, and the rest. */
 const ranks = [
-  /\/(console|modes|released-data|sim|testing)\.test\.ts$/,
-  /\/(survival|chaos|bench|client|manual|package|regions|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|ntp|interop\/services|objects|locks)\.test\.ts$/,
+  /\/(console|views|conditions|every-write|modes|bank|released-data|sim|manual|visitors\/calls)(\.slow)?\.test\.ts$/,
+  /\/(access|backup|survival|chaos|bench|client|leaks|mixed-versions|package|regions|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|testing|token-readers|objects|locks)(\.slow)?\.test\.ts$/,
   /./,
 ];
 

@@ -5,6 +5,7 @@ import "./digits.ts";
 import "./proposals.ts";
 import "./secrets.ts";
 import "./tokens.ts";
+import "./token-views.ts";
 import "./sign-out.ts";
 import { useBrowser } from "./fixture.ts";
 

@@ -93,6 +93,9 @@ const direct: readonly Scenario[] = [
   },
 ];
 
-export const gateScenarios: readonly Scenario[] = ofRelease(lastRelease);
-export const restScenarios: readonly Scenario[] = direct;
+/** While both versions have the same formats, a snapshot in this direction repeats that of `snapshot-for-release`. */
+const isRepeat = ({ name }: Scenario): boolean => name.endsWith("/snapshot-of-release-and-leader-last");
+
+export const gateScenarios: readonly Scenario[] = ofRelease(lastRelease).filter((one) => !isRepeat(one));
+export const restScenarios: readonly Scenario[] = [...ofRelease(lastRelease).filter(isRepeat), ...direct];
 export const scenarios: readonly Scenario[] = [...gateScenarios, ...restScenarios];
