@@ -39,7 +39,7 @@ function withHistories() {
   /** As if the acceptors were stored without the time of their creation. */
   const forgetCreation = (): void => {
     for (const region of first) {
-      const forget = "UPDATE acceptor SET enrolment = json_remove(enrolment, '$.createdAt'), checksum = NULL";
+      const forget = "UPDATE acceptor SET enrolment = json_remove(enrolment, '$.identity.createdAt'), checksum = NULL";
       deployment.acceptorSql(region).all(forget);
       deployment.restart(region);
     }
