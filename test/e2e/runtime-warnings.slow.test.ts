@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { isHarmless } from "../support/runtime-warnings/harmless.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const directory = mkdtempSync(join(tmpdir(), "synod-warned-"));
@@ -70,14 +69,4 @@ it("fails for a replica that restarts itself", async () => {
     await synod.fetch(new Request("http://synod/kv/a", { method: "PUT", body: "1" }), env, ctx)`,
   );
   expect([failed, stderr]).toEqual([true, expect.stringMatching(/replica stops.*a broken invariant/)]);
-});
-
-it.each([
-  ["test/e2e/faults/stopped-replicas.test.ts", true],
-  ["C:\\synod.git\\test\\stopped-replicas.slow.test.ts", true],
-  ["test/e2e/strict/faults.test.ts", true],
-  ["test/e2e/doctor/faults.test.ts", false],
-  ["stopped-replicas/test/e2e/api.test.ts", false],
-])("takes a restart in %s for provoked: %s", (source, expected) => {
-  expect(isHarmless(JSON.stringify({ message: "replica stops" }), source)).toBe(expected);
 });

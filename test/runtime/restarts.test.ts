@@ -16,6 +16,13 @@ it("notices a replica's restart, also while a mock takes the log", async () => {
   expect(takeRestarts()).toEqual([expect.stringMatching(/replica stops.*a broken invariant/)]);
 });
 
+it.each(["acceptor", "checker"])("notices the restart of the %s", (kind) => {
+  vi.spyOn(console, "error").mockReturnValue();
+  onTestFinished(() => void vi.restoreAllMocks());
+  console.error(JSON.stringify({ message: `${kind} stops`, event: "stopped-timers" }));
+  expect(takeRestarts()).toHaveLength(1);
+});
+
 it.fails("fails a test that does not take its restart", () => {
   vi.spyOn(console, "error").mockReturnValue();
   onTestFinished(() => void vi.restoreAllMocks());
