@@ -16,8 +16,6 @@ import { LongestFirst } from "./test/support/longest-first.ts";
 // This process starts the runtime of the project `runtime`, whose tests cannot see its output.
 import "./test/support/runtime-warnings/fail-process.ts";
 
-const tags = [{ name: "long" }, { name: "repeat" }];
-
 // Tests start hundreds of Node processes. With this cache only the first one strips the types of a module and compiles it.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/compiled");
 
@@ -54,7 +52,6 @@ export default defineConfig({
           ...native,
           name: "unit",
           include: ["test/unit/**/*.test.ts"],
-          tags,
           testTimeout: 300_000,
           expect: { poll: { timeout: 120_000 } },
           isolate: false,
@@ -87,7 +84,6 @@ export default defineConfig({
           testTimeout: 180_000,
           hookTimeout: 180_000,
           include: ["test/runtime/**/*.test.ts", "test/e2e/runtime/*.test.ts"],
-          tags,
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
           setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],
@@ -103,7 +99,6 @@ export default defineConfig({
           ...native,
           name: "sim",
           include: ["test/sim/**/*.test.ts"],
-          tags,
           // How long they compute is the machine's business.
           testTimeout: 3_600_000,
           hookTimeout: 3_600_000,
@@ -122,7 +117,6 @@ export default defineConfig({
             "test/e2e/!(runtime)/**/*.test.ts",
           ],
           setupFiles: [...native.setupFiles, "test/support/runtime-warnings/fail-tests.ts"],
-          tags,
           globalSetup: ["test/support/bundle-once.ts"],
           // What is waited for comes at once on an idle machine, and some time on a busy one.
           expect: { poll: { timeout: 120_000 } },
