@@ -12,7 +12,7 @@ import { waitedMsOf } from "../../http/bodies/large-bodies.ts";
 import { audit } from "../../http/permissions/audit.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import type { KnownSet } from "../../replica-client/memory.ts";
-import { findSet, rememberedSet } from "./acceptor-set/acceptors.ts";
+import { findSet } from "./acceptor-set/acceptors.ts";
 import type { Learned } from "./proposing/agenda.ts";
 import { decisionDeadline, inquire, inquireAll } from "./proposing/decide.ts";
 import type { DecisionProposal } from "./proposing/proposal.ts";
@@ -55,10 +55,10 @@ export async function decideAll(
   // The time for which the request has already waited to read its body counts against its deadline.
   const until = decisionDeadline(context) - waitedMsOf(context);
 
-  // A gateway that knows no set has no cached decision and no quota to check. It leaves the search for the set to
-  // `propose`, which saves a round trip by sending its first Paxos messages with that search (F14).
-  const knowsSet = rememberedSet(context) !== null;
-  const setBefore = knowsSet ? await findSet(context, "initialize", until) : null;
+  // The search for the set is left to `propose`, which makes one for a whole group. After a timeout the set is stale,
+  // and a search for each request would keep an overload going. A gateway that knows no set has no cached decision and
+  // no quota to check, and sends its first Paxos messages with that search (F14).
+  const setBefore = context.memory.sets.get(context);
   const results: Results =
     setBefore === null ? new Map() : await answerWithoutProposing(context, setBefore, proposals, until);
 
@@ -150,8 +150,8 @@ export async function lookUp(
   wait?: Wait,
 ): Promise<{ readonly decided: Decided; readonly wasCached: boolean } | null> {
   const until = decisionDeadline(context);
-  // A namespace has no set before its first write.
-  const set = await findSet(context, "lookup", until);
+  // A namespace has no set before its first write. A stale set is searched for again by the read's group.
+  const set = context.memory.sets.get(context) ?? (await findSet(context, "lookup", until));
 
   if (set !== null) {
     const cached = rememberedDecision(context, set, id);
