@@ -126,8 +126,9 @@ export class PlanKeeper {
     this.#isBehind = false;
   }
 
+  /** Each region is asked twice. A deployment restarts objects, so one failed call does not show that a region is down. */
   async #anyAnswers(regions: readonly string[]): Promise<boolean> {
-    for (const region of regions) if (await this.#platform.askToCheck(region)) return true;
+    for (const region of [...regions, ...regions]) if (await this.#platform.askToCheck(region)) return true;
     return false;
   }
 
