@@ -98,6 +98,10 @@ export function replayOf(chosen: ChosenLog): Replay {
   return known;
 }
 
+/** True for a replica's new attempt at due work, which has the id of an attempt that the store has forgotten. */
+const isDueAgain = ({ command: earlier }: AppliedCommand, { id, deadline }: Command, now: number): boolean =>
+  id.startsWith("expire/") && earlier.deadline < now && deadline > earlier.deadline;
+
 function replay(chosen: ChosenLog): Replay {
   const model = new PlainStore({ ...limits.store, ...limits.log });
   const outcomes = new Map<string, Set<string>>();
@@ -114,9 +118,10 @@ function replay(chosen: ChosenLog): Replay {
       const after = model.revision;
       outcomes.set(name, (outcomes.get(name) ?? new Set()).add(canonical(outcome)));
       // A later copy gets the outcome of the first. It must not be applied again after that outcome has expired. Only a
-      // temporary rejection is evaluated again on a retry (X6).
+      // temporary rejection is evaluated again on a retry (X6), and a replica may use the id of due work again (E22).
       const known = carried.get(name);
-      const isAnew = known !== undefined && isMomentary(known.outcome) && !isEqual(known.outcome, outcome);
+      const mayDiffer = known !== undefined && (isMomentary(known.outcome) || isDueAgain(known, command, model.now));
+      const isAnew = mayDiffer && !isEqual(known.outcome, outcome);
       const earlier = isAnew ? undefined : known;
       if (earlier !== undefined && after > before)
         violated("X1", `${name} was applied at revisions ${earlier.after} and ${after}`);
