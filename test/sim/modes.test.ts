@@ -4,11 +4,20 @@
  */
 import { describe, expect, it } from "vitest";
 import { simulate } from "./any-mode.ts";
-import { kinds } from "./modes.ts";
+import { runSeed } from "./exercise.ts";
+import { modeNames } from "./modes.ts";
 
-describe.each(kinds)("the simulation of %s", (kind) => {
+// These seeds select three regions, which cost half as much as five.
+it.each([
+  { clients: "keys, the registry and crowds", seed: 19, options: { registry: true, crowds: true } },
+  { clients: "the API", seed: 19, options: { api: true } },
+])("the simulation of $clients breaks no rule with the seed $seed", async ({ seed, options }) => {
+  expect((await runSeed(seed, options)).events).toBeGreaterThan(0);
+});
+
+describe.each(modeNames)("the simulation of %s", (mode) => {
   // The odd seeds of `restart` are a kind of their own.
-  it.each(kind === "restart" ? [2, 3] : [2])("breaks no rule with the seed %i", async (seed) => {
-    expect((await simulate(kind, seed)).events).toBeGreaterThan(0);
+  it.each(mode === "restart" ? [2, 3] : [2])("breaks no rule with the seed %i", async (seed) => {
+    expect((await simulate(mode, seed)).events).toBeGreaterThan(0);
   });
 });

@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** The longest, the long ones, and the rest. */
 const ranks = [
-  /\/(console|views|conditions|every-write|modes|bank|released-data|sim|manual|visitors\/calls)(\.slow)?\.test\.ts$/,
+  /\/(console|views|conditions|every-write|modes|bank\.slow|released-data|sim|manual|visitors\/calls)(\.slow)?\.test\.ts$/,
   /\/(access|backup|survival|chaos|bench|client|leaks|mixed-versions|package|regions|streams|etcd-grpc|hung-region|closed-sockets|greedy-clients|testing|token-readers|objects|locks)(\.slow)?\.test\.ts$/,
   /./,
 ];

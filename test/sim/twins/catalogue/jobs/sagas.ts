@@ -1,7 +1,7 @@
 /** Twins of sagas: an order that is shipped and refunded, or a customer who stays charged. The bank's model catches them. */
 import type { Edit, Twin } from "../../twin.ts";
 
-const ofBank = { area: "sagas", check: "test/sim/bank/bank.test.ts" } as const;
+const ofBank = { area: "sagas", check: "test/sim/bank/bank.slow.test.ts" } as const;
 const steering = "src/store/jobs/workflows/steering.ts";
 const definitions = "workers/features/jobs/routes/workflow-json.ts";
 
