@@ -4,7 +4,7 @@
  *
  * `app.ts` authenticates and routes a request. This file adds the steps around it, from the outside in:
  *
- * 1. `scheduleFairly` delays a client that would crowd the others out of this isolate.
+ * 1. `scheduleFairly` delays a request while this isolate is busy, and refuses it if that takes too long.
  * 2. `drainUnreadBody` reads the rest of a refused request's body, so that the client sees the response.
  * 3. `withBodyBudget` limits the memory that the bodies of all requests take together.
  * 4. `withCors` handles requests from web pages.
@@ -20,6 +20,7 @@ import { withBodyBudget, type BodyContext } from "./http/bodies/large-bodies.ts"
 import { drainUnreadBody } from "./http/bodies/unread-body.ts";
 import { partsOf } from "./http/routing/paths.ts";
 import { isolateMemory } from "./replica-client/memory.ts";
+import { refusal } from "./gateway/error-response.ts";
 import { scheduled } from "./gateway/scheduled.ts";
 import { trafficOf } from "./gateway/traffic.ts";
 import type { Bindings } from "./bindings.ts";
@@ -42,10 +43,16 @@ export default {
   scheduled,
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
     // The scheduler makes one request wait until another lets it start, which not every runtime allows.
-    if (!canShareWork(env)) return respond(request, env, execution);
-    return scheduleFairly(request, execution, secretOf, () => respond(request, env, execution));
+    if (!canShareWork(env)) return respond(request, env, execution, handleRequest);
+    return scheduleFairly(request, execution, { secretOf, kindOf }, (verdict) => {
+      const answer = verdict.type === "start" ? handleRequest : () => refusal(request, verdict.retryAfterSeconds);
+      return respond(request, env, execution, answer);
+    });
   },
 };
+
+/** A burst holds up neither another namespace, nor the requests that keep something alive. */
+const kindOf = (request: Request): string => `${partsOf(request.url).namespace ?? "default"} ${trafficOf(request)}`;
 
 /**
  * True if one request may wait for a promise that another request resolves. Some runtimes forbid that, such as the one
@@ -53,14 +60,19 @@ export default {
  */
 const canShareWork = (env: Bindings): boolean => env.SYNOD_GATHER !== "false";
 
-function respond(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> {
+function respond(
+  request: Request,
+  env: Bindings,
+  execution: ExecutionContext,
+  answer: typeof handleRequest,
+): Promise<Response> {
   // A request that the platform cancels never frees its share of the memory budget. So later requests do that for it.
   isolateMemory.budget.sweep(Date.now());
 
   const handle = (): Promise<Response> | Response =>
     request.headers.has("origin")
-      ? withCors(request, env, () => handleRequest(request, env, execution))
-      : handleRequest(request, env, execution);
+      ? withCors(request, env, () => answer(request, env, execution))
+      : answer(request, env, execution);
 
   const response = withBodyBudget(request, () => bodyContextOf(request, env, execution), handle);
   return drainUnreadBody(request, response, isEtcdStream);

@@ -46,6 +46,7 @@ import { faultModes } from "./simulator/faults.ts";
 import { jobModes } from "./simulator/jobs.ts";
 import { serviceMode } from "./simulator/services.ts";
 import { libraryModes } from "./simulator/library.ts";
+import { turns } from "./gateway/turns.ts";
 import { wire } from "./wire.ts";
 import { wrongList } from "./gateway/wrong-list.ts";
 
@@ -77,6 +78,7 @@ export const catalogue: readonly Twin[] = [
   ...renewals,
   ...keyTtl,
   ...leaks,
+  ...turns,
   ...sharedReads,
   ...sharedBarriers,
   ...tokenChecks,

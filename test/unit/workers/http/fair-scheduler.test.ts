@@ -1,37 +1,50 @@
-/** Clients that take turns at one gateway, with timers that the test fires. */
+/** Requests that take turns at one gateway, with timers that the test fires. */
 import { beforeEach, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { clientOf, FairScheduler } from "../../../../workers/http/permissions/fair-scheduler.ts";
+import type { Entrant, Verdict } from "../../../../workers/http/permissions/turns.ts";
 
-const perTurn = limits.gateway.requestsPerTurn;
+const { requestsPerTurn, unqueuedPerTurn, queuedPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
+/** Each timer with its length. */
 const timers = new Map<() => void, number>();
 let queue: FairScheduler;
+let now: number;
+/** The requests of `flood` by their numbers, in the order of their verdicts. */
 let started: number[];
+let refused: number[];
+let retryAfterSeconds: number[];
 
 beforeEach(() => {
   timers.clear();
   queue = new FairScheduler();
-  started = [];
+  [now, started, refused, retryAfterSeconds] = [0, [], [], []];
 });
 
-function admit(name: string, now = 0): Promise<void> | null {
-  const after = (ms: number, then: () => void) => {
-    timers.set(then, ms);
-    return () => void timers.delete(then);
+/** @returns a function that gives the request's verdict so far. */
+function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBytes = 0): () => string {
+  const after = (ms: number, fire: () => void) => {
+    timers.set(fire, ms);
+    return () => void timers.delete(fire);
   };
-  queue.activity.arrived(name, now);
-  return queue.admit(name, now, { after, afterwards: () => undefined });
+  const usual = { client: "greedy", kind: () => "puts", hasLeft: () => false, afterwards: () => undefined };
+  let state = "wait";
+  void queue.schedule({ ...usual, arrivedAt: now, now: () => now, after, ...given }, bodyBytes, async (verdict) => {
+    state = verdict.type;
+    then?.(verdict);
+  });
+  return () => state;
 }
 
-function beActive(name: string): void {
-  expect([admit(name), admit(name)]).toEqual([null, null]);
+function beActive(client: string): void {
+  expect([send({ client })(), send({ client })()]).toEqual(["start", "start"]);
 }
 
-function flood(count: number, now = 0): void {
+function flood(count: number): void {
   for (let at = 0; at < count; at += 1) {
-    const turn = admit("greedy", now);
-    if (turn === null) started.push(at);
-    else void turn.then(() => started.push(at));
+    send({}, (verdict) => {
+      (verdict.type === "start" ? started : refused).push(at);
+      if (verdict.type === "refuse") retryAfterSeconds.push(verdict.retryAfterSeconds);
+    });
   }
 }
 
@@ -42,32 +55,97 @@ async function fire(due: readonly (() => void)[]): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-it("never delays a client that is alone", () => {
+const nextTurn = async (): Promise<void> => fire(timersOf(0));
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
+
+it("[G70] starts many requests of a client that is alone at once, and the rest in later turns", async () => {
   beActive("other");
-  flood(100, limits.gateway.activeClientMs);
-  expect([started.length, timers.size]).toEqual([100, 0]);
+  now = limits.gateway.activeClientMs;
+  flood(2 * unqueuedPerTurn);
+  expect(started).toHaveLength(unqueuedPerTurn - 2);
+  await nextTurn();
+  expect(started).toEqual(upTo(unqueuedPerTurn - 2 + queuedPerTurn));
+  while (timersOf(0).length > 0) await nextTurn();
+  expect([started, timers.size]).toEqual([upTo(2 * unqueuedPerTurn), 0]);
+});
+
+it("[G70] does not count open requests, so 256 callers never wait", async () => {
+  for (const count of [limits.gateway.startsPerTimer - 1, 256, 256, 256]) {
+    started = [];
+    flood(count);
+    expect(started).toHaveLength(count);
+    await nextTurn();
+  }
+});
+
+it("[G70] serves the newest request of a queue that is far behind, and refuses those whose time is up", async () => {
+  flood(unqueuedPerTurn + queuedPerTurn + 2);
+  now = newestFirstMs;
+  await nextTurn();
+  expect(started[unqueuedPerTurn]).toBe(unqueuedPerTurn + queuedPerTurn + 1);
+  await fire(timersOf(startWaitMs));
+  await nextTurn();
+  expect(refused).toEqual([unqueuedPerTurn, unqueuedPerTurn + 1]);
+  expect([started.length, timers.size]).toEqual([unqueuedPerTurn + queuedPerTurn, 0]);
+});
+
+it.each([
+  [1, 1],
+  [2_001, 3],
+  [9_001, 8],
+])("[G70] asks the clients of a queue of %i requests to wait for %i s", async (length, seconds) => {
+  flood(unqueuedPerTurn + length);
+  await fire(timersOf(startWaitMs).slice(0, 1));
+  expect(retryAfterSeconds).toEqual([seconds]);
+});
+
+it("[G70] never starts a request whose client has left, and then serves the newest first", async () => {
+  flood(unqueuedPerTurn);
+  const gone = send({ hasLeft: () => true });
+  flood(2);
+  await nextTurn();
+  expect([gone(), ...started.slice(-2)]).toEqual(["refuse", 1, 0]);
+});
+
+it("[G70] starts a request of another kind or client in the next turn", async () => {
+  flood(3 * unqueuedPerTurn);
+  const others = [send({ kind: () => "leases" }), send({ client: "other" })];
+  await nextTurn();
+  expect(others.map((stateOf) => stateOf())).toEqual(["start", "start"]);
 });
 
 it("starts a few requests of a greedy client in each turn, and those of another client at once", async () => {
   beActive("other");
-  flood(2 * perTurn + 1);
-  expect(started).toHaveLength(perTurn);
-  expect(admit("other")).toBeNull();
-  await fire(timersOf(0));
-  expect(started).toHaveLength(2 * perTurn);
-  await fire(timersOf(0));
-  expect(started).toEqual(Array.from({ length: 2 * perTurn + 1 }, (_, at) => at));
+  flood(2 * requestsPerTurn + 1);
+  expect(started).toHaveLength(requestsPerTurn);
+  expect(send({ client: "other" })()).toBe("start");
+  await nextTurn();
+  expect(started).toHaveLength(2 * requestsPerTurn);
+  await nextTurn();
+  expect(started).toEqual(upTo(2 * requestsPerTurn + 1));
+  await nextTurn();
   expect(timers.size).toBe(0);
 });
 
 it("continues if the platform has cancelled the timer of a turn", async () => {
   beActive("other");
-  flood(perTurn + 3);
+  flood(requestsPerTurn + 3);
   for (const then of timersOf(0)) timers.delete(then);
-  await fire(timersOf(limits.gateway.turnWaitMs).slice(0, 1));
-  await fire(timersOf(0));
-  expect(started).toHaveLength(perTurn + 3);
-  expect(admit("greedy")).toBeNull();
+  now = turnWaitMs;
+  flood(1);
+  await nextTurn();
+  expect(started).toHaveLength(requestsPerTurn + 4);
+});
+
+it("[G70] counts the delay of a large body towards the wait for its start", async () => {
+  beActive("other");
+  const bytes = 100 * limits.gateway.sharedBytesPerMs;
+  const [, delayed] = [send({}, undefined, bytes), send({}, undefined, bytes)];
+  flood(requestsPerTurn);
+  now = 100;
+  await fire(timersOf(100));
+  await fire(timersOf(startWaitMs - 100));
+  expect(delayed()).toBe("refuse");
 });
 
 it("spreads large requests over time, but only beside another client", () => {

@@ -1,0 +1,180 @@
+/**
+ * Decides when each request of a gateway starts (SPEC G70). Called by `fair-scheduler.ts`. Time and timers are inputs.
+ *
+ * In each turn of its event loop, the runtime reads all requests that have arrived. A call to an object needs several
+ * turns. If a crowd started at once, each turn would take seconds, and all calls would time out at idle objects.
+ *
+ * So only so many requests start in a turn. The others wait in queues, which take turns. A limit on open requests would
+ * instead count waits and watches, and cut the throughput to a distant leader.
+ */
+import { limits } from "../../../src/support/limits.ts";
+
+/** A request that wants to start. */
+export interface Entrant {
+  readonly client: string;
+  readonly arrivedAt: number;
+  /** Requests of different kinds wait in different queues. Called only if the request must wait. */
+  kind(): string;
+  /** Whether its client has disconnected. */
+  hasLeft(): boolean;
+  now(): number;
+  /** A timer of this request. The platform cancels it when the request ends, unless `afterwards` keeps that alive. */
+  after(ms: number, then: () => void): () => void;
+  afterwards(work: Promise<unknown>): void;
+}
+
+/** A refused request has not started, so it has changed nothing. */
+export type Verdict = { readonly type: "start" } | { readonly type: "refuse"; readonly retryAfterSeconds: number };
+
+const start: Verdict = { type: "start" };
+
+interface Waiting {
+  readonly entrant: Entrant;
+  readonly resolve: (verdict: Verdict) => void;
+  /** A request whose time is up stays in its queue until a turn finds it. */
+  isRefused: boolean;
+}
+
+interface Queue {
+  /** Oldest first. */
+  readonly waiting: Waiting[];
+  /** When a turn last found a request whose client had disconnected. */
+  abandonedAt: number;
+}
+
+export class Turns {
+  readonly #isShared: (client: string, now: number) => boolean;
+  #turn = 0;
+  /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
+  #started = 0;
+  readonly #startedBy = new Map<string, number>();
+  /** In the order in which they are served. */
+  readonly #queues = new Map<string, Queue>();
+  /** When the pending timer of the next turn was set. */
+  #timerSetAt = -Infinity;
+
+  /** @param isShared whether another client is active. */
+  constructor(isShared: (client: string, now: number) => boolean) {
+    this.#isShared = isShared;
+  }
+
+  admit(entrant: Entrant, now: number): Verdict | Promise<Verdict> {
+    if (this.#takePlace(entrant, now)) {
+      // The counts include earlier turns until a timer has run. So that timer is set before a request has to wait.
+      const usedUpShare = this.#startedBy.get(entrant.client) === limits.gateway.requestsPerTurn;
+      if (usedUpShare || this.#started >= limits.gateway.startsPerTimer) this.#setTimer(entrant, now);
+      return start;
+    }
+
+    // The first request that waits does not rely on the timer of another, which the platform may have cancelled.
+    if (this.#queues.size === 0) this.#timerSetAt = -Infinity;
+    this.#setTimer(entrant, now);
+
+    const verdict = this.#wait(entrant, now);
+    // This request may have to set the timer of a later turn, so it must stay alive if its client disconnects.
+    entrant.afterwards(verdict);
+    return verdict;
+  }
+
+  get #isTurnFull(): boolean {
+    return this.#started >= (this.#queues.size > 0 ? limits.gateway.queuedPerTurn : limits.gateway.unqueuedPerTurn);
+  }
+
+  /** Counts a start of this request's client in the current turn. @returns false if the turn has no place for it. */
+  #takePlace({ client, arrivedAt }: Entrant, now: number): boolean {
+    if (this.#isTurnFull) return false;
+
+    // Beside other clients, each gets only a share of a turn. But that alone must not cause a long wait.
+    if (now - arrivedAt < limits.gateway.turnWaitMs && this.#isShared(client, now)) {
+      const own = this.#startedBy.get(client) ?? 0;
+      if (own >= limits.gateway.requestsPerTurn) return false;
+      this.#startedBy.set(client, own + 1);
+    }
+    this.#started += 1;
+    return true;
+  }
+
+  /** A refusal costs a third of a success. Early ones and their retries would fill the thread, so each comes late. */
+  async #wait(entrant: Entrant, now: number): Promise<Verdict> {
+    const { promise, resolve } = Promise.withResolvers<Verdict>();
+    const waiting: Waiting = { entrant, resolve, isRefused: false };
+    const queue = this.#queueOf(entrant);
+    queue.waiting.push(waiting);
+    const cancel = entrant.after(entrant.arrivedAt + limits.gateway.startWaitMs - now, () => refuse(waiting, queue));
+
+    const verdict = await promise;
+    cancel();
+    // The timer of a turn cannot set the next one. A chain of timers would hold back the clock of its request.
+    this.#setTimer(entrant, entrant.now());
+    return verdict;
+  }
+
+  /** Each client has its own queue. In a crowd, further clients share one, so that other kinds soon get their turn. */
+  #queueOf(entrant: Entrant): Queue {
+    const kind = entrant.kind();
+    const own = `${kind} ${entrant.client}`;
+    const name = this.#queues.has(own) || this.#queues.size < limits.gateway.clientQueues ? own : kind;
+    const queue = this.#queues.get(name) ?? { waiting: [], abandonedAt: -Infinity };
+    this.#queues.set(name, queue);
+    return queue;
+  }
+
+  #setTimer(entrant: Entrant, now: number): void {
+    // A timer that is pending for longer may have been cancelled with its request.
+    if (now < this.#timerSetAt + limits.gateway.turnWaitMs) return;
+    this.#timerSetAt = now;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    entrant.afterwards(promise);
+    const turn = this.#turn;
+    entrant.after(0, () => {
+      // If several timers were set in one turn, the first begins the next.
+      if (turn === this.#turn) this.#beginTurn(entrant.now());
+      resolve();
+    });
+  }
+
+  #beginTurn(now: number): void {
+    this.#turn += 1;
+    this.#timerSetAt = -Infinity;
+    this.#started = 0;
+    this.#startedBy.clear();
+
+    for (const [name, queue] of this.#queues) {
+      if (this.#isTurnFull) return;
+      const oldest = oldestOf(queue, now);
+      if (oldest !== undefined && !this.#takePlace(oldest.entrant, now)) continue;
+      if (oldest !== undefined) {
+        const next = isFarBehind(queue, oldest, now) ? queue.waiting.pop() : queue.waiting.shift();
+        next?.resolve(start);
+      }
+
+      // The queue moves to the end of the order, where this loop finds it again.
+      this.#queues.delete(name);
+      if (queue.waiting.length > 0) this.#queues.set(name, queue);
+    }
+  }
+}
+
+/** Removes the requests at the head that nobody waits for any more. @returns the first other one. */
+function oldestOf(queue: Queue, now: number): Waiting | undefined {
+  for (let oldest = queue.waiting[0]; oldest !== undefined; oldest = queue.waiting[0]) {
+    if (!oldest.isRefused) {
+      if (!oldest.entrant.hasLeft()) return oldest;
+      queue.abandonedAt = now;
+      refuse(oldest, queue);
+    }
+    queue.waiting.shift();
+  }
+  return undefined;
+}
+
+/** The client of the oldest request will soon give up, or others already do. The client of the newest is still there. */
+const isFarBehind = ({ abandonedAt }: Queue, { entrant }: Waiting, now: number): boolean =>
+  now - entrant.arrivedAt >= limits.gateway.newestFirstMs || now - abandonedAt < limits.gateway.turnWaitMs;
+
+/** The longer the queue is, the later the client should return. */
+function refuse(waiting: Waiting, queue: Queue): void {
+  const seconds = Math.ceil(queue.waiting.length / limits.gateway.waitingPerRetrySecond);
+  waiting.isRefused = true;
+  waiting.resolve({ type: "refuse", retryAfterSeconds: Math.min(seconds, limits.gateway.retryAfterMaxSeconds) });
+}
