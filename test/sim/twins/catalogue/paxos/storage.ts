@@ -3,6 +3,7 @@ import type { Twin } from "../../twin.ts";
 
 const area = "acceptor storage";
 const property = "test/sim/property/decision-storage.test.ts";
+const bound = "test/sim/property/waiting-rows.test.ts";
 const simulation = "test/sim/damaged-votes.slow.test.ts";
 
 export const acceptorStorage: readonly Twin[] = [
@@ -93,6 +94,39 @@ export const acceptorStorage: readonly Twin[] = [
     replace: 'id <= ?", this.#last)',
     check: property,
     expected: /D5 |O10 /,
+  },
+  {
+    name: "counts-only-the-waiting-rows-in-memory",
+    area,
+    rule: "D6",
+    wrong: "Rivals give the decisions their rows, so no sweep begins, and each start reads more.",
+    file: "workers/adapters/waiting-rows.ts",
+    find: "this.#size += size;",
+    replace: "this.#size = this.#places.size;",
+    check: bound,
+    expected: /D6 the table is bounded/,
+  },
+  {
+    name: "relies-on-a-sweep-that-restarts",
+    area,
+    rule: "D6",
+    wrong: "Frequent restarts keep each sweep from its end, so the table grows for ever.",
+    file: "workers/adapters/waiting-rows.ts",
+    find: "if (this.#isFull) this.writeAll(); else if",
+    replace: "if",
+    check: bound,
+    expected: /D6 the table is bounded/,
+  },
+  {
+    name: "loads-all-waiting-rows-at-once",
+    area,
+    rule: "D6",
+    wrong: "A large table of 0.16.0 fills the memory, so the acceptor never starts.",
+    file: "workers/adapters/waiting-rows.ts",
+    find: "return true; if (this.#isFull) this.writeAll();",
+    replace: "return true;",
+    check: bound,
+    expected: /D6 a start keeps few rows/,
   },
   {
     name: "trusts-its-memory-after-a-failed-idle-write",
