@@ -8,6 +8,7 @@ import { mayBeUnstored } from "../errors/refusals.ts";
 import type { BatchResultJson, BatchResultsJson } from "../json-types.ts";
 import type { Fence, ReceivedResponse, Request, Transport } from "../transport/transport.ts";
 import { queryOf, type TimedReadOptions } from "../transport/reads.ts";
+import { writesOf } from "./batch-order.ts";
 import type { Operation } from "./operation.ts";
 import type { CallOptions } from "../arguments/options.ts";
 
@@ -24,6 +25,8 @@ export interface WriteOptions extends CallOptions {
 export type BatchOptions = WriteOptions &
   TimedReadOptions &
   Pick<Request, "waitedMs"> & {
+    /** When the call began, by `performance.now()`. Default: now. */
+    readonly began?: number;
     /** Gets the headers of each response that has results. */
     readonly onHeaders?: (headers?: Headers) => void;
   };
@@ -42,7 +45,7 @@ export async function sendBatch(
   operations: readonly Operation<unknown>[],
   options: BatchOptions,
 ): Promise<readonly unknown[]> {
-  const { once = true, signal, timeoutMs, waitedMs } = options;
+  const { once = true, signal, timeoutMs, waitedMs, began = performance.now() } = options;
   const isWrite = operations.some((one) => one.isWrite);
   const repeatable = isWrite ? (once ? "once" : "never") : "reads";
   let results: readonly unknown[] = [];
@@ -77,6 +80,7 @@ export async function sendBatch(
       body: JSON.stringify({ operations: operations.map((one) => one.body) }),
       repeatable,
       operations: operations.length,
+      writes: { began, list: () => operations.flatMap(({ body }) => writesOf(body)) },
       fence,
       signal,
       timeoutMs,

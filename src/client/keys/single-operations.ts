@@ -14,6 +14,7 @@ import { sendAlone, type Route } from "../transport/shared-request.ts";
 import { Sharing } from "../transport/sharing.ts";
 import type { Fence, Transport } from "../transport/transport.ts";
 import { revisionIn, sendBatch, type BatchOptions } from "./batch.ts";
+import { writesOf } from "./batch-order.ts";
 import type { Operation } from "./operation.ts";
 import { Entry } from "./value.ts";
 
@@ -39,22 +40,27 @@ export class SingleOperations {
     this.#sharing = new Sharing(transport, fence);
   }
 
-  /** Not `async`, which would cost each call a further promise. @throws {SynodError} for conflicting options. */
+  /** Not `async`, which would cost each call a further promise. @throws {SynodError} for conflicting options, and by G67. */
   send<Result>(operation: Operation<Result>, options: BatchOptions): Promise<Result> {
     // The body has one property, which is named after the operation: `{ put: { key, value } }`.
     const [fields] = Object.values(operation.body) as [Fields];
     const { key } = fields;
     if (!this.#mayShare(operation, fields, options)) return this.#sendAlone(operation, key, options, 0);
 
+    const began = performance.now();
+    const writes = operation.isWrite ? { began, list: () => writesOf(operation.body) } : undefined;
+    if (writes !== undefined) this.#transport.order.admit(writes);
+
     return this.#sharing.send(this.#routeOf(operation, options), {
       body: JSON.stringify(operation.body),
       signal: options.signal,
+      writes,
       resultOf: (json: BatchResultJson, _isRetry, headers) => {
         options.onHeaders?.(headers);
         return this.#readSharedResult(operation, key, json);
       },
       // Used if no other call joins the request, or if the shared request cannot serve this call.
-      alone: (waitedMs) => this.#sendAlone(operation, key, options, waitedMs),
+      alone: (waitedMs) => this.#sendAlone(operation, key, { ...options, began }, waitedMs),
     });
   }
 

@@ -3,6 +3,7 @@ import { SynodError } from "../error.ts";
 import type { TxnResponseJson } from "../json-types.ts";
 import { jsonBody } from "../transport/request.ts";
 import type { Request, Transport } from "../transport/transport.ts";
+import { writesOf } from "./batch-order.ts";
 
 /** The result of `txn`. */
 export interface TxnResult extends Omit<TxnResponseJson, "results"> {
@@ -35,12 +36,16 @@ export async function sendTxn(
   more: Pick<Request, "fence" | "signal" | "timeoutMs" | "callBegan" | "onSend">,
   query = "",
 ): Promise<TxnResult> {
+  const sent = jsonBody(body);
+  // The caller may change its object while the request waits.
+  const list = () => writesOf({ txn: JSON.parse(String(sent.body)) as unknown });
   try {
     const { json } = await transport.send({
       method: "POST",
       path: `/txn${query}`,
-      ...jsonBody(body),
+      ...sent,
       repeatable: writes(body) ? "once" : "reads",
+      writes: { began: performance.now(), list },
       ...more,
     });
     return json as TxnResponseJson;

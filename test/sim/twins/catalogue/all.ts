@@ -21,6 +21,7 @@ import { identity } from "./paxos/identity.ts";
 import { jobs } from "./jobs/jobs.ts";
 import { grayFailures } from "./gray-failures.ts";
 import { sendWindow } from "./send-window.ts";
+import { writeOrder } from "./write-order.ts";
 import { log } from "./paxos/log.ts";
 import { movedKeys } from "./replica/moved-keys.ts";
 import { outcomes } from "./store/outcomes.ts";
@@ -100,6 +101,7 @@ export const catalogue: readonly Twin[] = [
   ...checkers,
   ...serviceDiscovery,
   ...sendWindow,
+  ...writeOrder,
 ];
 
 /** Changes no behaviour. It must survive, which shows that the runner does not report every twin as caught. */
