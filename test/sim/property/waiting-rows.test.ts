@@ -62,7 +62,7 @@ class Acceptor {
   }
 }
 
-test("[D6] steady groups keep the table of waiting rows bounded in bytes", () => {
+test("[D6] steady groups keep the table of waiting rows bounded in bytes", async () => {
   onTestFinished(lower({ waitingRows }));
   const load = fc.record({
     padding: fc.constantFrom("", "x".repeat(100), "€".repeat(80)),
@@ -83,7 +83,7 @@ test("[D6] steady groups keep the table of waiting rows bounded in bytes", () =>
     [{ padding: "", hasRivals: true, restartEvery: Infinity }],
     [{ padding: "", hasRivals: false, restartEvery: 1 }],
   ] as const;
-  fc.assert(property, { numRuns: 16, examples: examples.map(([one]) => [one]), ...withErrorInReport });
+  await fc.assert(property, { numRuns: 16, examples: examples.map(([one]) => [one]), ...withErrorInReport });
 });
 
 /** With the usual limits, no sweep begins for so few decisions. That leaves the table that 0.16.0 has left with many. */
