@@ -92,7 +92,6 @@ class Gateway {
       client: attempt.client,
       arrivedAt: this.#now,
       kind: () => (attempt.client === "quiet" ? "leases" : "decisions"),
-      hasLeft: () => this.#hasLeft(attempt),
       now: () => this.#now,
       after: (ms, then) => this.#timers.add(this.#now + ms, then),
       afterwards: () => undefined,

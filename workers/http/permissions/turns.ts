@@ -15,8 +15,6 @@ export interface Entrant {
   readonly arrivedAt: number;
   /** Requests of different kinds wait in different queues. Called only if the request must wait. */
   kind(): string;
-  /** Whether its client has disconnected. */
-  hasLeft(): boolean;
   now(): number;
   /** A timer of this request. The platform cancels it when the request ends, unless `afterwards` keeps that alive. */
   after(ms: number, then: () => void): () => void;
@@ -35,21 +33,14 @@ interface Waiting {
   isRefused: boolean;
 }
 
-interface Queue {
-  /** Oldest first. */
-  readonly waiting: Waiting[];
-  /** When a turn last found a request whose client had disconnected. */
-  abandonedAt: number;
-}
-
 export class Turns {
   readonly #isShared: (client: string, now: number) => boolean;
   #turn = 0;
   /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
   #started = 0;
   readonly #startedBy = new Map<string, number>();
-  /** In the order in which they are served. */
-  readonly #queues = new Map<string, Queue>();
+  /** In the order in which they are served. Each has its oldest request first. */
+  readonly #queues = new Map<string, Waiting[]>();
   /** When the pending timer of the next turn was set. */
   #timerSetAt = -Infinity;
 
@@ -99,7 +90,7 @@ export class Turns {
     const { promise, resolve } = Promise.withResolvers<Verdict>();
     const waiting: Waiting = { entrant, resolve, isRefused: false };
     const queue = this.#queueOf(entrant);
-    queue.waiting.push(waiting);
+    queue.push(waiting);
     const cancel = entrant.after(entrant.arrivedAt + limits.gateway.startWaitMs - now, () => refuse(waiting, queue));
 
     const verdict = await promise;
@@ -110,11 +101,13 @@ export class Turns {
   }
 
   /** Each client has its own queue. In a crowd, further clients share one, so that other kinds soon get their turn. */
-  #queueOf(entrant: Entrant): Queue {
+  #queueOf(entrant: Entrant): Waiting[] {
     const kind = entrant.kind();
     const own = `${kind} ${entrant.client}`;
-    const name = this.#queues.has(own) || this.#queues.size < limits.gateway.clientQueues ? own : kind;
-    const queue = this.#queues.get(name) ?? { waiting: [], abandonedAt: -Infinity };
+    // While the shared queue lasts, a client with a new queue would overtake all of it.
+    const isCrowded = this.#queues.has(kind) || this.#queues.size >= limits.gateway.clientQueues;
+    const name = isCrowded && !this.#queues.has(own) ? kind : own;
+    const queue = this.#queues.get(name) ?? [];
     this.#queues.set(name, queue);
     return queue;
   }
@@ -141,40 +134,26 @@ export class Turns {
 
     for (const [name, queue] of this.#queues) {
       if (this.#isTurnFull) return;
-      const oldest = oldestOf(queue, now);
-      if (oldest !== undefined && !this.#takePlace(oldest.entrant, now)) continue;
+      while (queue[0]?.isRefused === true) queue.shift();
+
+      const oldest = queue[0]?.entrant;
       if (oldest !== undefined) {
-        const next = isFarBehind(queue, oldest, now) ? queue.waiting.pop() : queue.waiting.shift();
-        next?.resolve(start);
+        if (!this.#takePlace(oldest, now)) continue;
+        // The runtime does not tell when a client closes its connection. The newest request's client is still there.
+        const isFarBehind = now - oldest.arrivedAt >= limits.gateway.newestFirstMs;
+        (isFarBehind ? queue.pop() : queue.shift())?.resolve(start);
       }
 
       // The queue moves to the end of the order, where this loop finds it again.
       this.#queues.delete(name);
-      if (queue.waiting.length > 0) this.#queues.set(name, queue);
+      if (queue.length > 0) this.#queues.set(name, queue);
     }
   }
 }
-
-/** Removes the requests at the head that nobody waits for any more. @returns the first other one. */
-function oldestOf(queue: Queue, now: number): Waiting | undefined {
-  for (let oldest = queue.waiting[0]; oldest !== undefined; oldest = queue.waiting[0]) {
-    if (!oldest.isRefused) {
-      if (!oldest.entrant.hasLeft()) return oldest;
-      queue.abandonedAt = now;
-      refuse(oldest, queue);
-    }
-    queue.waiting.shift();
-  }
-  return undefined;
-}
-
-/** The client of the oldest request will soon give up, or others already do. The client of the newest is still there. */
-const isFarBehind = ({ abandonedAt }: Queue, { entrant }: Waiting, now: number): boolean =>
-  now - entrant.arrivedAt >= limits.gateway.newestFirstMs || now - abandonedAt < limits.gateway.turnWaitMs;
 
 /** The longer the queue is, the later the client should return. */
-function refuse(waiting: Waiting, queue: Queue): void {
-  const seconds = Math.ceil(queue.waiting.length / limits.gateway.waitingPerRetrySecond);
+function refuse(waiting: Waiting, queue: readonly Waiting[]): void {
+  const seconds = Math.ceil(queue.length / limits.gateway.waitingPerRetrySecond);
   waiting.isRefused = true;
   waiting.resolve({ type: "refuse", retryAfterSeconds: Math.min(seconds, limits.gateway.retryAfterMaxSeconds) });
 }

@@ -26,7 +26,7 @@ function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBy
     timers.set(fire, ms);
     return () => void timers.delete(fire);
   };
-  const usual = { client: "greedy", kind: () => "puts", hasLeft: () => false, afterwards: () => undefined };
+  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
   let state = "wait";
   void queue.schedule({ ...usual, arrivedAt: now, now: () => now, after, ...given }, bodyBytes, async (verdict) => {
     state = verdict.type;
@@ -99,19 +99,22 @@ it.each([
   expect(retryAfterSeconds).toEqual([seconds]);
 });
 
-it("[G70] never starts a request whose client has left, and then serves the newest first", async () => {
-  flood(unqueuedPerTurn);
-  const gone = send({ hasLeft: () => true });
-  flood(2);
-  await nextTurn();
-  expect([gone(), ...started.slice(-2)]).toEqual(["refuse", 1, 0]);
-});
-
 it("[G70] starts a request of another kind or client in the next turn", async () => {
   flood(3 * unqueuedPerTurn);
   const others = [send({ kind: () => "leases" }), send({ client: "other" })];
   await nextTurn();
   expect(others.map((stateOf) => stateOf())).toEqual(["start", "start"]);
+});
+
+it("[G70] serves a crowd of different clients in the order of their arrival", async () => {
+  const order: number[] = [];
+  const visit = (at: number) => send({ client: `visitor ${at}` }, () => order.push(at));
+  const count = 2 * unqueuedPerTurn;
+  for (const at of upTo(count)) visit(at);
+  await nextTurn();
+  visit(count);
+  while (timersOf(0).length > 0) await nextTurn();
+  expect(order).toEqual(upTo(count + 1));
 });
 
 it("starts a few requests of a greedy client in each turn, and those of another client at once", async () => {

@@ -12,15 +12,15 @@ const twins: readonly Omit<Twin, "area" | "rule" | "check" | "file">[] = [
   {
     name: "serves-clients-that-are-leaving",
     wrong: "The oldest request starts just before its client gives up, so nobody reads the responses.",
-    find: "queue.waiting.pop()",
-    replace: "queue.waiting.shift()",
+    find: "queue.pop()",
+    replace: "queue.shift()",
     expected: /the goodput has collapsed/,
   },
   {
     name: "gives-each-visitor-a-queue",
     wrong: "A renewal waits until each of thousands of queues has had its turn.",
-    find: "this.#queues.size < limits.gateway.clientQueues",
-    replace: "true",
+    find: "this.#queues.size >= limits.gateway.clientQueues",
+    replace: "false",
     expected: /the quiet client was held up/,
   },
 ];
