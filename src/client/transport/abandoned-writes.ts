@@ -20,6 +20,12 @@ const key = "-";
  * does not detect may also stop the work of a request that has ended.
  */
 const sharedMs = 15_000;
+/**
+ * The empty writes that are sent at once. They need no room in a window. In a Worker, each later write has rounds of its
+ * own (G14). After 300 timeouts, each visitor would otherwise send 300 requests to a Synod that is already overloaded.
+ */
+const roundInProcess = 256;
+const roundInWorker = 8;
 const operation = { delete: { key, if: { modRevision: never } } };
 
 /**
@@ -113,7 +119,13 @@ export class AbandonedWrites {
 
   /** A denial may last for ever. Each further write then costs one empty write, and not one for each abandoned write. */
   async #settleRound(): Promise<void> {
-    const writes = [...this.#writes].slice(0, this.#wasDenied ? 1 : undefined);
+    const most = isInWorker() ? roundInWorker : roundInProcess;
+    const writes = [...this.#writes].slice(0, this.#wasDenied ? 1 : most);
+    // They go to the end, so that a concurrent round takes other ones.
+    for (const [idempotencyKey, write] of writes) {
+      this.#writes.delete(idempotencyKey);
+      this.#writes.set(idempotencyKey, write);
+    }
     await Promise.all(writes.map(async (write) => this.#settle(...write)));
   }
 

@@ -159,3 +159,22 @@ it("[G40] waves that never end leave a bounded number of calls waiting", async (
   }
   expect(outcomes).toEqual(new Set(["done", "deadline not-applied"]));
 });
+
+it("[G6] after many timeouts, the visitors of a Worker share the empty writes, and each sends few at a time", async () => {
+  enterWorker();
+  const server = new ScriptedServer(silent, { timeout: undefined, share: false });
+  const visit = async (count: number): Promise<readonly Promise<string>[]> => {
+    const calls: Promise<string>[] = [];
+    for (let at = 0; at < count; at += 1) {
+      calls.push(outcomeOf(server.client.put(`k${at}`, "")));
+      await vi.advanceTimersByTimeAsync(1);
+    }
+    return calls;
+  };
+  await within(15_000, Promise.all(await visit(100)));
+
+  server.script = slow(100, () => ({ results: [written] }));
+  const before = server.requests.length;
+  expect(new Set((await within(1_000, Promise.all(await visit(20)))) as readonly string[])).toEqual(done);
+  expect(server.requests.length - before, "G6 the requests grow linearly").toBeLessThanOrEqual(100 + 20 * 9);
+});

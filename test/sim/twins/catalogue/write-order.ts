@@ -30,6 +30,15 @@ const twins: readonly Omit<Twin, "area" | "check">[] = [
     expected: /G67 the empty write goes first/,
   },
   {
+    name: "sends-all-empty-writes-for-each-visitor",
+    rule: "G6",
+    wrong: "After an overload, each write of a Worker sends one request for each earlier timeout.",
+    file: "src/client/transport/abandoned-writes.ts",
+    find: "isInWorker() ? roundInWorker : roundInProcess",
+    replace: "roundInProcess",
+    expected: /G6 the requests grow linearly/,
+  },
+  {
     name: "gives-each-wave-extra-time",
     rule: "G40",
     wrong: "Waves that are faster than Synod pile up until the memory is full.",
