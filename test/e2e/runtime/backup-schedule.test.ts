@@ -8,7 +8,7 @@ import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { backupWarnings, restoreWarnings } from "../../../workers/features/status/routes/backup.ts";
 import type { StatusJson } from "../../../workers/features/status/routes/schema.ts";
-import { namespaceStatus } from "../../../workers/features/status/routes/status.ts";
+import { lookAtNamespace } from "../../../workers/features/status/routes/status.ts";
 import { contextOf } from "../../../workers/arrival.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { BucketArchive } from "../../../workers/features/backup/bucket.ts";
@@ -264,7 +264,7 @@ it("/status still warns of a stopped schedule after a backup by command, until t
   await noteBackup(context, { last: { time: start + 99.5 * day, revision: 2, by: "command" } });
   expect(await warningsAfter("command")).toContain("check the cron trigger");
   expect(await (await get(`/ns/${name}/attention`)).text()).toContain("check the cron trigger");
-  const withoutBucket = await namespaceStatus(context, {}, false);
+  const { status: withoutBucket } = await lookAtNamespace(context, {}, false);
   expect(withoutBucket.backup?.last?.by).toBe("command");
   expect(withoutBucket.warnings.join()).not.toContain("cron trigger");
   await runOn(100, [name]);

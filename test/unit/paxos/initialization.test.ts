@@ -172,7 +172,11 @@ test("[F6] two emptied acceptors that answer first do not hide the third, which 
 });
 
 test("[F6] a lookup without a majority returns unreachable, not unfounded", () => {
-  expect(look({ a: { type: "empty" }, b: null, c: null })).toEqual({ type: "unreachable", regions: ["b", "c"] });
+  expect(look({ a: { type: "empty" }, b: null, c: null })).toEqual({
+    type: "unreachable",
+    regions: ["b", "c"],
+    mayExist: true,
+  });
 });
 
 test("[F6] a set that a majority has used is not reported as unfounded after one acceptor retires", () => {

@@ -3,7 +3,7 @@ import { answerWith } from "../../../http/responses/responses.ts";
 import { needs } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { suspectedStallWarnings } from "../../status/routes/stall.ts";
-import { namespaceStatus } from "../../status/routes/status.ts";
+import { lookAtNamespace } from "../../status/routes/status.ts";
 import { namespaceReasons, systemReasons } from "../../status/routes/verdict.ts";
 import { exposition, formatFor, mediaTypes } from "./exposition.ts";
 import { familiesOf } from "./families.ts";
@@ -35,10 +35,10 @@ synod_up{namespace="default"} 1
 export const metricsServed: Served = served(metricsRoute, metrics);
 
 async function metrics({ request, context, env }: Call<typeof metricsRoute>): Responds<typeof metricsRoute> {
-  const surveyed = namespaceStatus(context, env, true);
-  const [status, queues, ...reasons] = await Promise.all([
+  const surveyed = lookAtNamespace(context, env, true);
+  const [{ status }, queues, ...reasons] = await Promise.all([
     surveyed,
-    surveyed.then(async (found) => scrapeQueues(context, found)),
+    surveyed.then(async (found) => scrapeQueues(context, found.status)),
     surveyed.then(async (found) => namespaceReasons(context, env, found, suspectedStallWarnings)),
     systemReasons(context, env),
   ]);

@@ -1,6 +1,6 @@
 /**
  * Finds replicas that serve nothing although they answer, as when a bug stops them at a write, or when they reach no
- * acceptor. Only a linearizable read shows that. Upholds G58 and G65.
+ * acceptor in time. Only a linearizable read shows that. Upholds G58 and G65.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import {
@@ -18,6 +18,13 @@ import { replicasOf } from "../../../replica-client/current-regions.ts";
 import { readRevision } from "../../../replica-client/reads.ts";
 import type { StatusJson } from "./schema.ts";
 import { listed, mostAdvanced, seemsToServe } from "./summary.ts";
+
+/** The result of one survey of a namespace. */
+export interface Look {
+  readonly status: StatusJson;
+  /** True if the namespace is certainly not idle, as when writes wait at a replica. */
+  readonly isBusy: boolean;
+}
 
 /** False if the status already says why writes fail. A read would also initialize an unwritten namespace (Z4). */
 const needsRead = ({ set, warningDetails }: StatusJson): boolean =>
@@ -59,7 +66,8 @@ export async function stallWarnings(context: RequestContext, status: StatusJson)
 
 function stalled({ namespace }: RequestContext, cause: string): Warning {
   const remedy =
-    'If the Worker\'s log has "replica stops", report that line as a bug, and deploy a version without it. ' +
+    "The usual cause is an overload or a slow disk, so reduce the load. " +
+    'Only if the Worker\'s log has "replica stops", report that line as a bug, and deploy a version without it. ' +
     `No data is lost, so do not recover or restore. ${quoted("synod status", namespace)} shows each region`;
   const message = `reads and writes fail, although a majority of the regions answers: ${cause}. ${remedy}`;
   return warning("stalled", message, { command: withNamespace("synod status", namespace) });
@@ -67,10 +75,12 @@ function stalled({ namespace }: RequestContext, cause: string): Warning {
 
 /**
  * `stallWarnings` for polls that must write no row in an idle namespace, which a linearizable read can do. Replicas that
- * have stopped at a write are all behind an acceptor's last vote, so the read is needed only then.
+ * have stopped at a write are all behind an acceptor's last vote. With slow disks, a write may get no vote at all, and
+ * only wait at a replica. So the read is needed only in these two cases.
  */
-export async function suspectedStallWarnings(context: RequestContext, status: StatusJson): Promise<readonly Warning[]> {
-  if (!needsRead(status) || !isBehind(status, mostAdvanced(status.replicas)?.applied)) return [];
+export async function suspectedStallWarnings(context: RequestContext, look: Look): Promise<readonly Warning[]> {
+  const { status, isBusy } = look;
+  if (!needsRead(status) || !(isBusy || isBehind(status, mostAdvanced(status.replicas)?.applied))) return [];
 
   const failure = await promptFailureAt(context, answering(status));
   return failure === null ? [] : [stalled(context, failure)];
