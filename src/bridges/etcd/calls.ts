@@ -11,6 +11,8 @@ export interface Caller {
 }
 
 export interface UnaryCaller extends Caller {
+  /** When the client gives the call up, by `performance.now()`. Default: never. */
+  readonly deadline?: number;
   /** The URLs at which this client reaches the bridge. */
   clientUrls(): readonly string[];
 }

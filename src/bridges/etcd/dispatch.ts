@@ -84,7 +84,7 @@ export class Dispatcher {
     try {
       if (needsLeader && majority.refuses(token)) throw failing.noLeader();
       const clientUrls = (): readonly string[] => peer.clientUrls(call.header(":authority") ?? "");
-      const caller = { token, needsLeader, signal: call.signal, clientUrls };
+      const caller = { token, needsLeader, signal: call.signal, deadline: call.deadline, clientUrls };
       // The cast is safe, because `services.ts` pairs each handler with the message type of its request.
       const response = encode(method.response, await method.handle(decode(method.request, request) as never, caller));
       countUnread(peer, call, response.length);

@@ -22,9 +22,11 @@ const longestTimerMs = 2 ** 31 - 1;
 export class GrpcCall {
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
+  /** When the client gives the call up, by `performance.now()`. Infinity if it has set no timeout. */
+  readonly deadline: number;
   readonly #ending = new AbortController();
   #status: OutgoingHttpHeaders | null = null;
-  #deadline: NodeJS.Timeout | undefined;
+  #deadlineTimer: NodeJS.Timeout | undefined;
   /** The received bytes that are not yet taken as messages. */
   #chunks: Buffer[] = [];
   #bytes = 0;
@@ -35,7 +37,9 @@ export class GrpcCall {
     stream.on("close", () => this.fail(null));
     const [, count, unit = ""] = /^(\d+)\s*([HMSmun])$/.exec(this.header("grpc-timeout") ?? "") ?? [];
     const timeoutMs = Number(count) * (unitsMs[unit] ?? Number.NaN);
-    if (timeoutMs <= longestTimerMs) this.#deadline = setTimeout(() => this.fail(failing.pastDeadline()), timeoutMs);
+    this.deadline = timeoutMs <= longestTimerMs ? performance.now() + timeoutMs : Infinity;
+    if (timeoutMs <= longestTimerMs)
+      this.#deadlineTimer = setTimeout(() => this.fail(failing.pastDeadline()), timeoutMs);
   }
 
   /** Fires when the call has failed, or its client has gone. */
@@ -120,7 +124,7 @@ export class GrpcCall {
     this.#status = status;
     this.#chunks = [];
     this.#bytes = 0;
-    clearTimeout(this.#deadline);
+    clearTimeout(this.#deadlineTimer);
     if (isOpen && stream.headersSent) stream.end(last);
     else if (isOpen) stream.respond({ ...responseHeaders, ...status }, { endStream: true });
     // Node closes a stream only after its requests were read, so the remaining ones are dropped.

@@ -70,8 +70,8 @@ export function methodsOf(upstream: Upstream, majority: Majority): Readonly<Reco
       upstream.call<T>(name, request, { token, signal, timeoutMs, onlyReads: true });
   const write =
     (name: string) =>
-    async (request: object, { token, signal }: Caller): Promise<object> =>
-      confirming(await shared.call<object>(name, request, { token, signal }));
+    async (request: object, { token, signal, deadline }: UnaryCaller): Promise<object> =>
+      confirming(await shared.call<object>(name, request, { token, signal, deadline }));
   const waiting = (request: MessageName, response: MessageName, name: string): Method => ({
     type: "waiting",
     request,

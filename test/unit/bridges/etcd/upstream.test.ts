@@ -86,6 +86,25 @@ it("[G40] large writes wait for earlier ones, until they are cancelled or have w
   expect([await first, await last]).toEqual([{ is: "first" }, { is: "last" }]);
 });
 
+it("[G40] a waiting write is not sent if its client would be gone before the response", async () => {
+  const { upstream, next } = await scripted();
+  const { handle } = methodsOf(upstream, new Majority(async () => true))["/etcdserverpb.KV/Put"] ?? expect.fail();
+  const put = async (leftMs: number): Promise<unknown> => {
+    const waiting = { ...caller, deadline: performance.now() + leftMs };
+    return handle({ value: "x".repeat(2_100_000) } as never, waiting).catch(String);
+  };
+  const first = put(5_000);
+  const response = await next();
+  const [hurried, patient] = [put(1_200), put(5_000)];
+  vi.advanceTimersByTime(1_000);
+  response.end('{"is":"first"}');
+  (await next()).end('{"is":"second"}');
+  expect(await Promise.race([hurried, patient.then(() => "passed over")])).toBe("passed over");
+  vi.advanceTimersByTime(200);
+  expect([await first, await patient]).toEqual([{ is: "first" }, { is: "second" }]);
+  expect(await hurried).toMatch(/deadline/i);
+});
+
 it("a stream is closed by its signal, and fails if it ends within a line", async () => {
   const { upstream, next } = await scripted();
   const closing = new AbortController();
