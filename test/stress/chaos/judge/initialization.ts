@@ -1,6 +1,6 @@
 /**
- * Judges the refusals with `founding-incomplete`. A region that has lost its storage and reaches no other one cannot tell the
- * namespace from a new one, so it refuses writes with this code. At any other time the code means that a replica or a gateway
+ * Judges the refusals with `founding-incomplete`. Regions that have lost their storage can make the
+ * namespace look new to a caller that reaches no other one (F19). At any other time the code means that a replica or a gateway
  * has forgotten the namespace.
  */
 import type { Period } from "../faults/ledger.ts";
