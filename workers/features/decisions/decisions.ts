@@ -150,21 +150,22 @@ export async function lookUp(
   wait?: Wait,
 ): Promise<{ readonly decided: Decided; readonly wasCached: boolean } | null> {
   const until = decisionDeadline(context);
-  // A namespace has no set before its first write. A stale set is searched for again by the read's group.
-  const set = context.memory.sets.get(context) ?? (await findSet(context, "lookup", until));
+  // The read's group searches for a set that is unknown or stale. A wait searches here, to report a failure at once.
+  const known = context.memory.sets.get(context);
+  const set = known === null && wait !== undefined ? await findSet(context, "lookup", until) : known;
 
   if (set !== null) {
     const cached = rememberedDecision(context, set, id);
     if (cached !== null && (await confirmCache(context, set))) return { decided: cached, wasCached: true };
   }
 
-  let learned: Learned | null = null;
+  let learned: Learned | null;
   if (wait !== undefined) {
     learned = await awaitDecision(context, id, wait);
     // The wait can miss a value, so only an ordinary read at its end may report that there is none (P9).
     learned ??= await inquire(context, id, decisionDeadline(context));
-  } else if (set !== null) {
-    learned = await inquireShared(context, set, id, until);
+  } else {
+    learned = await inquireShared(context, id, until);
   }
 
   if (learned === null) return null;

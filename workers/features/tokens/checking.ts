@@ -115,8 +115,11 @@ function readNearest(readSecret: ReadSecret, check: Promise<CachedRecord>): Prom
 
 /**
  * Many requests with one secret may need a check at the same time, and one read can serve them all. If another request
- * has started a check in the last second, this one waits up to a second for its answer. Otherwise, or if no answer
- * comes, it starts its own check, which later requests can join.
+ * has started a check in the last second, this one waits up to a second for its answer. Otherwise it starts its own
+ * check, which later requests can join.
+ *
+ * If no answer comes, the check may be lost, or wait in a long queue. So only the first of its waiting requests starts
+ * another one, and the others wait for that one until its end (Z36).
  */
 async function shareCheck(
   context: RequestContext,
@@ -124,9 +127,10 @@ async function shareCheck(
   startCheck: () => Promise<CachedRecord>,
 ): Promise<CachedRecord> {
   const { reads } = tokenMemoryOf(context);
-  const running = context.coalesces ? reads.get(secret) : null;
-  if (running !== null && context.now() < running.sentAt + limits.tokens.tokenReadSharedMs) {
-    const answered = await running.work.join(context, limits.tokens.tokenReadSharedMs);
+  for (const waitMs of [limits.tokens.tokenReadSharedMs, limits.gateway.sharedResultWaitMs]) {
+    const running = context.coalesces ? reads.get(secret) : null;
+    if (running === null || context.now() >= running.sentAt + limits.tokens.tokenReadSharedMs) break;
+    const answered = await running.work.join(context, waitMs);
     if (answered !== null) return answered;
   }
 

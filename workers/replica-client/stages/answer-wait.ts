@@ -97,7 +97,9 @@ export class AnswerWait {
 
   /** Whether the call must ask the replica for signs of life. */
   get needsSigns(): boolean {
-    return this.#expectation.type !== "measured";
+    if (this.#expectation.type !== "measured") return true;
+    // Without a sign, the lane would take a slow answer for a queue, and hold further requests (G72).
+    return this.#measuredWaitEndsAt(this.#expectation.kind) - this.#sentAt >= limits.gateway.lateCallMs;
   }
 
   // --- what happens during the wait ---

@@ -1,10 +1,14 @@
 /**
  * A lane: the queue in which the items of concurrent requests wait to be sent as one group. Used for calls to replicas
- * (`coalesce.ts`) and for proposals (`features/decisions/proposing/sharing.ts`).
+ * (`coalesce.ts`), and for proposals and reads of decisions (`features/decisions`).
  *
  * A Worker can do I/O only within a request, so one of the waiting requests sends the group for all. That duty falls to
  * the first in the queue, at the time that `CallPacing` chooses. The platform may cancel any request without notice, so
  * another one steps in if the group has not left in time.
+ *
+ * A group that is a second late probably waits in an object's queue, which further groups would only lengthen. So the
+ * lane holds its next group, and more items share it. The hold ends with an answer or a sign of life, when the group is
+ * full, or when an item would otherwise miss its deadline (SPEC G72).
  *
  * Requires the runtime's `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each
  * request in its own context.
@@ -28,12 +32,14 @@ export interface Entry<Item, Result> {
 /**
  * Sends a group in the request `context`. @param until the latest deadline of the items.
  * @param settle must be called for each item, with its position.
+ * @param onTaken may be called if the receiver shows that it works on the group, which thus waits in no queue.
  */
 export type SendGroup<Item, Result> = (
   context: RequestContext,
   items: readonly Item[],
   until: number,
   settle: (at: number, result: Result) => void,
+  onTaken: () => void,
 ) => void;
 
 /** What a waiting request must do about the next group. */
@@ -47,17 +53,30 @@ type Duty =
   /** The request only waits for results: its items have left, or other requests see to the group. */
   | { readonly type: "none" };
 
+/** A group that was sent. */
+interface Group {
+  readonly sentAt: number;
+  /** The latest deadline of its items. */
+  readonly until: number;
+}
+
 export class Lane<Item, Result> {
   readonly #maxItems: number;
   readonly #sendGroup: SendGroup<Item, Result>;
   readonly #pace = new CallPacing(limits.gateway.coalescingMs);
   /** The groups that were sent, and have no result for any of their items yet. */
-  readonly #underWay = new Set<{ readonly until: number }>();
+  readonly #underWay = new Set<Group>();
+  /** When the newest group was sent that its receiver has taken. An older one is in no queue: it was taken, or is lost. */
+  #takenUpTo = -Infinity;
+  /** How long the last group took, in ms. 0 if its time ran out. */
+  #lastTookMs = 0;
   /** The items of the next group, and their size. */
   #waiting: Entry<Item, Result>[] = [];
   #bytes = 0;
-  /** When the waiting items are sent, even if the previous group is still under way. */
+  /** When the waiting items are sent, even if the previous group is still under way, unless that one is late. */
   #latestAt = 0;
+  /** The earliest deadline of the waiting items. */
+  #earliestUntil = Infinity;
 
   constructor(maxItems: number, sendGroup: SendGroup<Item, Result>) {
     this.#maxItems = maxItems;
@@ -68,6 +87,11 @@ export class Lane<Item, Result> {
   add(context: RequestContext, item: Item, bytes: number, until: number): Entry<Item, Result> {
     const now = context.now();
     if (this.#waiting.length === 0) this.#latestAt = now + limits.gateway.coalescingWaitMs;
+    if (until < this.#earliestUntil) {
+      this.#earliestUntil = until;
+      // A hold now ends sooner.
+      wakeRequestsOf(this.#waiting[0]);
+    }
     const entry = { item, until, sender: null, result: null, wakes: [] };
     this.#waiting.push(entry);
     this.#bytes += bytes;
@@ -120,7 +144,7 @@ export class Lane<Item, Result> {
     // Timers are costly. So only the second request watches the first, besides those that need a timer anyway.
     const isSecond = entries.some((entry) => entry === second);
     const needsTimerAnyway = endsAt < Infinity;
-    const justAfterLatest = this.#latestAt + 1;
+    const justAfterLatest = Math.max(this.#latestAt, sendAt) + 1;
     if (isSecond || needsTimerAnyway) return { type: "step-in", at: justAfterLatest };
     return { type: "none" };
   }
@@ -130,7 +154,20 @@ export class Lane<Item, Result> {
     for (const group of this.#underWay) if (group.until < now) this.#underWay.delete(group);
 
     const pacedAt = this.#pace.nextAt(this.#underWay.size, this.#waiting.length);
-    return Math.min(pacedAt, this.#latestAt);
+    const usualAt = Math.min(pacedAt, this.#latestAt);
+    if (!this.#hasLateGroup(now)) return usualAt;
+
+    // Slow disks or links also make groups late. The items then need the time that the last group took, and a margin.
+    const lastChanceAt = this.#earliestUntil - this.#lastTookMs - limits.log.slowMs;
+    return Math.max(usualAt, lastChanceAt);
+  }
+
+  #hasLateGroup(now: number): boolean {
+    // The set has its oldest group first.
+    for (const { sentAt } of this.#underWay) {
+      if (sentAt > this.#takenUpTo) return now - sentAt >= limits.gateway.lateCallMs;
+    }
+    return false;
   }
 
   /** Wakes the request for its duty or at `endsAt`, whichever is first. @returns null if it needs no timer. */
@@ -151,16 +188,17 @@ export class Lane<Item, Result> {
     const entries = this.#waiting;
     this.#waiting = [];
     this.#bytes = 0;
+    this.#earliestUntil = Infinity;
     for (const entry of entries) entry.sender = context;
 
     const sentAt = context.now();
-    const group = { until: Math.max(...entries.map(({ until }) => until)) };
+    const group = { sentAt, until: Math.max(...entries.map(({ until }) => until)) };
     this.#underWay.add(group);
     this.#pace.callSent(sentAt, entries.length);
 
     let hasResult = false;
     const items = entries.map(({ item }) => item);
-    this.#sendGroup(context, items, group.until, (at, result) => {
+    const settle = (at: number, result: Result): void => {
       const entry = entries[at];
       if (entry !== undefined) entry.result = result;
       wakeRequestsOf(entry);
@@ -168,10 +206,22 @@ export class Lane<Item, Result> {
 
       // The next group follows the first result, so that it does not wait for the slowest item of this group.
       hasResult = true;
-      this.#underWay.delete(group);
-      this.#pace.callAnswered(context.now(), context.now() - sentAt, this.#waiting.length);
-      wakeRequestsOf(this.#waiting[0]);
-    });
+      this.#endGroup(group, context.now());
+    };
+    this.#sendGroup(context, items, group.until, settle, () => this.#noteTaken(group));
+  }
+
+  #endGroup(group: Group, now: number): void {
+    const tookMs = now - group.sentAt;
+    this.#underWay.delete(group);
+    this.#lastTookMs = now < group.until ? tookMs : 0;
+    this.#pace.callAnswered(now, tookMs, this.#waiting.length);
+    this.#noteTaken(group);
+  }
+
+  #noteTaken({ sentAt }: Group): void {
+    this.#takenUpTo = Math.max(this.#takenUpTo, sentAt);
+    wakeRequestsOf(this.#waiting[0]);
   }
 }
 

@@ -9,8 +9,8 @@
 import type { Addressed } from "../../../../src/paxos/decision.ts";
 import type { ProtocolReply, ProtocolRequest, Subject } from "../../../../src/paxos/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { within, type RequestContext } from "../../../context.ts";
 import type { Replies } from "./calls.ts";
+import type { OpenCalls } from "./open-calls.ts";
 
 /** Makes one call to the acceptor of a region. */
 type Ask = (region: string, requests: readonly ProtocolRequest[]) => Promise<Replies>;
@@ -19,13 +19,13 @@ type Ask = (region: string, requests: readonly ProtocolRequest[]) => Promise<Rep
 type RepliesBySubject = ReadonlyMap<Subject, ProtocolReply | null>;
 
 export class BallotCalls {
-  readonly #context: RequestContext;
+  readonly #openCalls: OpenCalls;
   readonly #ask: Ask;
   /** The replies to the early values, by region. */
   readonly #early = new Map<string, Promise<RepliesBySubject>>();
 
-  constructor(context: RequestContext, ask: Ask) {
-    this.#context = context;
+  constructor(openCalls: OpenCalls, ask: Ask) {
+    this.#openCalls = openCalls;
     this.#ask = ask;
   }
 
@@ -57,7 +57,7 @@ export class BallotCalls {
     early: Promise<RepliesBySubject>,
   ): Promise<Replies> {
     // Waits only as long as for an accept that leaves now. So a lost early value leaves time for another ballot.
-    const earlyReplies = await within(this.#context, limits.log.callMs, early);
+    const earlyReplies = await this.#openCalls.watch(early, limits.log.callMs);
     const hasTimedOut = earlyReplies === null;
     if (hasTimedOut) return accepts.map(() => null);
 

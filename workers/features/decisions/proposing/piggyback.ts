@@ -8,17 +8,21 @@
 import { gatewayBallot, type Ballot } from "../../../../src/paxos/ballot.ts";
 import type { AcceptorReply, Identity, ProtocolRequest, Subject } from "../../../../src/paxos/messages.ts";
 import { countsInSet, identityIn } from "../../../../src/paxos/piggyback.ts";
+import { limits } from "../../../../src/support/limits.ts";
 import { randomIdentity } from "../../../../src/support/random.ts";
 import type { RequestContext } from "../../../context.ts";
 import type { KnownSet } from "../../../replica-client/memory.ts";
 import type { PendingIdentities } from "../acceptor-set/search.ts";
 import { noteReply, type Replies } from "./calls.ts";
 import { callAcceptor } from "../call-acceptor.ts";
+import { OpenCalls } from "./open-calls.ts";
 
 /** The calls that have left. */
 export interface Piggyback {
   /** The ballot of the prepares. */
   readonly ballot: Ballot;
+  /** Has these calls, and takes the further calls of the ballot. */
+  readonly openCalls: OpenCalls;
   /** For the search: the identity in each region's reply. */
   readonly identities: PendingIdentities;
   /** The regions whose call has ended without an answer so far. */
@@ -39,13 +43,15 @@ export function sendPiggyback(context: RequestContext, subjects: readonly Subjec
   const ballot = gatewayBallot(firstRound, context.clock(), randomIdentity(context.random));
   const sentAt = context.now();
   const unanswered = new Set<string>();
+  const openCalls = new OpenCalls(context);
 
   async function ask(region: string): Promise<AcceptorReply | null> {
     const prepares = { regions, ballot, subjects };
     const request = { type: "founding", namespace, body: { type: "identify" }, region, prepares } as const;
     // A search always asks a region's original acceptor, which no plan for a change of regions has created.
     const plan = null;
-    const reply = await callAcceptor(context, region, plan, request, until);
+    const call = callAcceptor(context, region, plan, request, until, limits.log.decisionMs);
+    const reply = await openCalls.watch(call, limits.log.callMs);
     if (reply === null) unanswered.add(region);
     return reply;
   }
@@ -60,6 +66,7 @@ export function sendPiggyback(context: RequestContext, subjects: readonly Subjec
 
   return {
     ballot,
+    openCalls,
     identities,
     unanswered,
     async awaitReplies(set, region, prepares) {

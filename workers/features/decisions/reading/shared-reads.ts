@@ -3,10 +3,10 @@
  * first message leaves, so it sees every value that was chosen before it began (SPEC R16).
  */
 import { limits } from "../../../../src/support/limits.ts";
-import type { RequestContext } from "../../../context.ts";
+import { memoryPart, type RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import { ByNamespace } from "../../../replica-client/memory.ts";
 import { Lane, type SendGroup } from "../../../replica-client/stages/lane.ts";
 import type { Learned, ReadResult } from "../proposing/agenda.ts";
 import { inquire, noMajority, readGroup } from "../proposing/decide.ts";
@@ -20,7 +20,7 @@ const groupReads = Math.floor((0.75 * limits.decisions.groupReplyBytes) / limits
 /** The most reads that one request sends for others. */
 const laneReads = 2 * groupReads;
 
-const lanes = new WeakMap<KnownSet, Lane<string, Result>>();
+const lanesOf = memoryPart(() => new ByNamespace<Lane<string, Result>>());
 
 const send: SendGroup<string, Result> = (context, ids, until, settle) => {
   const readsById = Map.groupBy(ids.entries(), ([, id]) => id);
@@ -35,15 +35,11 @@ const send: SendGroup<string, Result> = (context, ids, until, settle) => {
 };
 
 /** @returns null if the decision has no value. @throws {Problem} if that is unknown. */
-export async function inquireShared(
-  context: RequestContext,
-  set: KnownSet,
-  id: string,
-  until: number,
-): Promise<Learned | null> {
+export async function inquireShared(context: RequestContext, id: string, until: number): Promise<Learned | null> {
   if (!context.coalesces) return inquire(context, id, until);
-  const lane = lanes.get(set) ?? new Lane(laneReads, send);
-  lanes.set(set, lane);
+  const lanes = lanesOf(context);
+  const lane = lanes.get(context) ?? new Lane(laneReads, send);
+  lanes.set(context, "", lane);
   const entry = lane.add(context, id, id.length, until);
   const work = lane.wait(context, [entry], until + limits.gateway.coalescingWaitMs);
   // The runtime logs a warning if another request resolves a promise of a request that has ended.

@@ -1,5 +1,5 @@
 /** The groups of a lane: their deadline, their size in bytes, and who waits for them. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
 import { Lane } from "../../../../../workers/replica-client/stages/lane.ts";
 import { Fixture } from "../../fixture.ts";
@@ -8,11 +8,14 @@ interface Group {
   readonly items: readonly string[];
   readonly until: number;
   readonly settle: (at: number, result: string) => void;
+  readonly onTaken: () => void;
 }
 
 function laneOf(maxItems: number): { readonly lane: Lane<string, string>; readonly groups: readonly Group[] } {
   const groups: Group[] = [];
-  const lane = new Lane<string, string>(maxItems, (_, items, until, settle) => groups.push({ items, until, settle }));
+  const lane = new Lane<string, string>(maxItems, (_, items, until, settle, onTaken) =>
+    groups.push({ items, until, settle, onTaken }),
+  );
   return { lane, groups };
 }
 
@@ -71,4 +74,65 @@ it("a third request with a time limit sends the group if the first two were canc
   expect(groups).toHaveLength(1);
   await fixture.pass(1);
   expect(groups[1]?.items).toEqual(["a", "b", "c"]);
+});
+
+describe("[G72] while a group is a second late", () => {
+  const { lateCallMs, coalescingWaitMs, gatewayMs } = limits.gateway;
+
+  /** Sends the groups "a" and "b", and lets both become late. */
+  async function withLateGroups(maxItems = 10) {
+    const [fixture, { lane, groups }] = [new Fixture(), laneOf(maxItems)];
+    const join = (item: string, leftMs: number = gatewayMs): void => {
+      const context = { ...fixture.context };
+      void lane.wait(context, [lane.add(context, item, 1, context.now() + leftMs)]);
+    };
+    join("a");
+    join("b");
+    await fixture.pass(coalescingWaitMs);
+    await fixture.pass(lateCallMs);
+    return { fixture, groups, join, sent: () => groups.map(({ items }) => items.join("")) };
+  }
+
+  it.each([
+    ["has its result", (group?: Group) => group?.settle(0, "result")],
+    ["gets a sign of life", (group?: Group) => group?.onTaken()],
+  ])("the next one waits until the newest %s", async (_, end) => {
+    const { fixture, groups, join, sent } = await withLateGroups();
+    for (const item of ["c", "d"]) {
+      join(item);
+      await fixture.pass(2 * coalescingWaitMs);
+    }
+    expect(sent()).toEqual(["a", "b"]);
+    end(groups[1]);
+    await fixture.pass(0);
+    expect(sent()).toEqual(["a", "b", "cd"]);
+  });
+
+  it("a full group leaves at once", async () => {
+    const { join, sent } = await withLateGroups(2);
+    for (const item of ["c", "d"]) join(item);
+    expect(sent()).toEqual(["a", "b", "cd"]);
+  });
+
+  it("an item with little time ends the wait of those before it", async () => {
+    const { fixture, join, sent } = await withLateGroups();
+    join("c");
+    join("d");
+    join("e", limits.log.slowMs + 300);
+    await fixture.pass(0);
+    await fixture.pass(299);
+    expect(sent()).toEqual(["a", "b"]);
+    await fixture.pass(1);
+    expect(sent()).toEqual(["a", "b", "cde"]);
+  });
+
+  it("an item keeps the time that the last group has needed", async () => {
+    const { fixture, groups, join, sent } = await withLateGroups();
+    groups[0]?.settle(0, "result");
+    join("c");
+    await fixture.pass(gatewayMs - (coalescingWaitMs + lateCallMs) - limits.log.slowMs - 1);
+    expect(sent()).toEqual(["a", "b"]);
+    await fixture.pass(1);
+    expect(sent()).toEqual(["a", "b", "c"]);
+  });
 });
