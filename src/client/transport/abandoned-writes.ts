@@ -7,7 +7,7 @@
  * jobs a probe follows: the same request with a sequence number that Synod refuses. If the request was applied, the
  * probe gets its result. Otherwise Synod stores `out-of-order` under the key, and that refusal is final.
  */
-import { backOff } from "./attempts.ts";
+import { backOff } from "./pauses.ts";
 import { problem, SynodError } from "../error.ts";
 import { Lifetime, pause } from "../lifetime/limited.ts";
 import { jsonBody, type Probe, type Request } from "./request.ts";
