@@ -8,7 +8,8 @@
  *
  * A group that is a second late probably waits in an object's queue, which further groups would only lengthen. So the
  * lane holds its next group, and more items share it. The hold ends with an answer or a sign of life, when the group is
- * full, or when an item would otherwise miss its deadline (SPEC G72).
+ * full, or when an item would otherwise miss its deadline. After a late group, the lane sends one group at a time until
+ * one is prompt. Otherwise each first second would fill the queue again (SPEC G72).
  *
  * Requires the runtime's `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each
  * request in its own context.
@@ -68,6 +69,8 @@ export class Lane<Item, Result> {
   readonly #underWay = new Set<Group>();
   /** When the newest group was sent that its receiver has taken. An older one is in no queue: it was taken, or is lost. */
   #takenUpTo = -Infinity;
+  /** True if that group was taken late, or its time ran out. The queue is then probably still long. */
+  #wasLate = false;
   /** How long the last group took, in ms. 0 if its time ran out. */
   #lastTookMs = 0;
   /** The items of the next group, and their size. */
@@ -165,7 +168,7 @@ export class Lane<Item, Result> {
   #hasLateGroup(now: number): boolean {
     // The set has its oldest group first.
     for (const { sentAt } of this.#underWay) {
-      if (sentAt > this.#takenUpTo) return now - sentAt >= limits.gateway.lateCallMs;
+      if (sentAt > this.#takenUpTo) return this.#wasLate || now - sentAt >= limits.gateway.lateCallMs;
     }
     return false;
   }
@@ -208,7 +211,7 @@ export class Lane<Item, Result> {
       hasResult = true;
       this.#endGroup(group, context.now());
     };
-    this.#sendGroup(context, items, group.until, settle, () => this.#noteTaken(group));
+    this.#sendGroup(context, items, group.until, settle, () => this.#noteTaken(group, context.now()));
   }
 
   #endGroup(group: Group, now: number): void {
@@ -216,11 +219,14 @@ export class Lane<Item, Result> {
     this.#underWay.delete(group);
     this.#lastTookMs = now < group.until ? tookMs : 0;
     this.#pace.callAnswered(now, tookMs, this.#waiting.length);
-    this.#noteTaken(group);
+    this.#noteTaken(group, now);
   }
 
-  #noteTaken({ sentAt }: Group): void {
-    this.#takenUpTo = Math.max(this.#takenUpTo, sentAt);
+  #noteTaken({ sentAt }: Group, now: number): void {
+    if (sentAt > this.#takenUpTo) {
+      this.#takenUpTo = sentAt;
+      this.#wasLate = now - sentAt >= limits.gateway.lateCallMs;
+    }
     wakeRequestsOf(this.#waiting[0]);
   }
 }

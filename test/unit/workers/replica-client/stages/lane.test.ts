@@ -108,6 +108,22 @@ describe("[G72] while a group is a second late", () => {
     expect(sent()).toEqual(["a", "b", "cd"]);
   });
 
+  it("groups then leave one at a time, until one is prompt", async () => {
+    const { fixture, groups, join, sent } = await withLateGroups();
+    const joinSlowly = async (...items: string[]): Promise<void> => {
+      for (const item of items) {
+        join(item);
+        await fixture.pass(coalescingWaitMs);
+      }
+    };
+    groups[1]?.settle(0, "result");
+    await joinSlowly("c", "d", "e");
+    expect(sent()).toEqual(["a", "b", "c"]);
+    groups[2]?.settle(0, "result");
+    await joinSlowly("f", "g");
+    expect(sent().at(-1)).toBe("g");
+  });
+
   it("a full group leaves at once", async () => {
     const { join, sent } = await withLateGroups(2);
     for (const item of ["c", "d"]) join(item);
