@@ -14,6 +14,7 @@ runMenu("bench", {
   latency: entry("bench/latency.ts", "proposals in three regions and from Sydney, and all calls in five, beside etcd"),
   outage: entry("bench/outage.ts", "how long callers wait when a region or a replica hangs, beside etcd"),
   cold: entry("bench/cold.ts", "new gateways, sleeping objects, far cities and crowds, in virtual time"),
+  capacity: entry("bench/capacity.ts", "what one namespace takes in a model of Cloudflare, in virtual time"),
   clock: entry("bench/clock.ts", "the error and the bill of a page's clock, beside Cristian's method, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
   expiry: entry("bench/expiry.ts", "many keys, leases or instances that end together, beside etcd"),

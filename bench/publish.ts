@@ -22,6 +22,7 @@ const parts = [
   "jobs",
   "outage",
   "cold",
+  "capacity",
   "clock",
   "bursts",
   "latency",
@@ -40,7 +41,7 @@ const fullFlags: Readonly<Record<string, readonly string[]>> = {
   fleet: ["--instances", "1000", "--minutes", "1"],
 };
 /** These parts run only in virtual time, so other programs cannot change their figures. */
-const virtualParts = new Set(["cold", "clock", "fleet"]);
+const virtualParts = new Set(["cold", "capacity", "clock", "fleet"]);
 /** A commit that changes none of these leaves the saved results valid. */
 const measuredPaths = ["src", "workers", "bench", "scripts", "test/support", "package-lock.json"];
 const directory = ".cache/bench";

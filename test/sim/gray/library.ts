@@ -11,8 +11,8 @@ import type { Deployment } from "./deployment.ts";
 const latencyMs = 5;
 
 interface ProgramOptions {
-  /** The gateway of each request. By default that of the program's region. */
-  readonly gateway?: GatewayNode;
+  /** The gateway of all requests, or a function that chooses one for each. By default that of the program's region. */
+  readonly gateway?: GatewayNode | (() => GatewayNode);
   /** Programs with the same seed draw the same idempotency keys and pauses. */
   readonly seed?: number;
   /** The secret of an API token. */
@@ -21,7 +21,7 @@ interface ProgramOptions {
   readonly timeout?: number | undefined;
 }
 
-/** Starts a healthy program that sends all its requests to one gateway. It cannot read event streams. */
+/** Starts a healthy program. It cannot read event streams. */
 export function startProgram(
   { world, cluster }: Deployment,
   region: string,
@@ -34,7 +34,8 @@ export function startProgram(
     world.after(latencyMs, () => {
       world.stir();
       const request = new Request(url, { ...init, signal: null });
-      gateway.fetch(token === undefined ? request : withToken(request, token), (heard) => {
+      const receiver = typeof gateway === "function" ? gateway() : gateway;
+      receiver.fetch(token === undefined ? request : withToken(request, token), (heard) => {
         if (heard?.type !== "answer") return exchange.fail(latencyMs, "ECONNRESET");
         exchange.respond(latencyMs, heard.answer, heard.answer.text);
       });

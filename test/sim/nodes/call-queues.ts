@@ -9,6 +9,9 @@ export class CallQueues {
   calls = 0;
   /** 0 lifts the limit. */
   callMs: number;
+  /** The share of calls that stall: they reach no object, and never end. */
+  stallShare = 0;
+  #pausedUntil = 0;
   readonly #world: World;
   readonly #freeAt = new Map<object, number>();
 
@@ -17,12 +20,23 @@ export class CallQueues {
     this.callMs = callMs;
   }
 
+  /** How long a call would wait now at the busiest object. */
+  get longestWaitMs(): number {
+    return Math.max(this.#world.now, ...this.#freeAt.values()) - this.#world.now;
+  }
+
+  /** No object takes a further call for `ms`. Needs a `callMs` above 0. */
+  pause(ms: number): void {
+    this.#pausedUntil = this.#world.now + ms;
+  }
+
   /** Runs `receive` when the object has time for this call. */
   enqueue(object: object, receive: () => void): void {
     this.calls += 1;
-    if (this.callMs === 0) return receive();
     const world = this.#world;
-    const startsAt = Math.max(world.now, this.#freeAt.get(object) ?? 0);
+    if (this.stallShare > 0 && world.chance(this.stallShare)) return world.count("call-stalled");
+    if (this.callMs === 0) return receive();
+    const startsAt = Math.max(world.now, this.#pausedUntil, this.#freeAt.get(object) ?? 0);
     this.#freeAt.set(object, startsAt + this.callMs);
     if (startsAt === world.now) return receive();
     world.count("call-queued");

@@ -36,6 +36,7 @@ import { slowCommits } from "./replica/slow-commits.ts";
 import { snapshot } from "./store/snapshot.ts";
 import { sharedBarriers } from "./gateway/shared-barriers.ts";
 import { tokenChecks } from "./gateway/token-checks.ts";
+import { overload } from "./gateway/overload.ts";
 import { sharedReads } from "./gateway/shared-reads.ts";
 import { leaks } from "./gateway/leaks.ts";
 import { takeover } from "./paxos/takeover.ts";
@@ -80,6 +81,7 @@ export const catalogue: readonly Twin[] = [
   ...keyTtl,
   ...leaks,
   ...turns,
+  ...overload,
   ...sharedReads,
   ...sharedBarriers,
   ...tokenChecks,
