@@ -66,11 +66,14 @@ export class WriteOrder {
     if (this.#overdue.size === 0) return;
 
     for (const { requests } of list().flatMap((write) => this.#rivalsOf(write))) {
-      for (const { writes, endsAt, abandon } of requests) {
+      for (const request of requests) {
+        const { writes, endsAt, abandon } = request;
         if (began - writes.began < this.#timeoutMs) continue;
         if (endsAt() - performance.now() > sharingLimits.spreadMs) throw refusal();
         // The request has no extra time, and is just ending. Its timer is late, or a Worker has cancelled it.
         abandon();
+        // A cancelled request never ends. Each further write of its key would otherwise use up the same key again.
+        this.#remove(request);
       }
     }
   }

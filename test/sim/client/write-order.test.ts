@@ -178,3 +178,26 @@ it("[G6] after many timeouts, the visitors of a Worker share the empty writes, a
   expect(new Set((await within(1_000, Promise.all(await visit(20)))) as readonly string[])).toEqual(done);
   expect(server.requests.length - before, "G6 the requests grow linearly").toBeLessThanOrEqual(100 + 20 * 9);
 });
+
+it("[G67] the key of a write that a Worker has cancelled is used up only once", async () => {
+  enterWorker();
+  const server = new ScriptedServer(silent, { timeout: undefined });
+  for (let visitor = 0; visitor < 20; visitor += 1) {
+    void outcomeOf(server.client.put("k", "old"));
+    await vi.advanceTimersByTimeAsync(1);
+  }
+  // The platform cancels these requests with their timers.
+  const cancelledAt = performance.now();
+  vi.clearAllTimers();
+  await vi.advanceTimersByTimeAsync(cancelledAt + 15_000 - performance.now());
+
+  server.script = slow(100, () => ({ results: [written] }));
+  const before = server.requests.length;
+  const puts: Promise<string>[] = [];
+  for (let visitor = 0; visitor < 20; visitor += 1) {
+    puts.push(outcomeOf(server.client.put("k", "new")));
+    await vi.advanceTimersByTimeAsync(visitor === 0 ? 500 : 50);
+  }
+  expect(await within(100, Promise.all(puts))).toEqual(puts.map(() => "done"));
+  expect(server.requests.length - before).toBe(20 + 20);
+});
