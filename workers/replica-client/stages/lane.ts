@@ -25,6 +25,8 @@ export interface Entry<Item, Result> {
   readonly until: number;
   /** The request that has sent the item's group. Null while the item waits for the next group. */
   sender: RequestContext | null;
+  /** When the item's group ends at the latest. After a hold, that can be seconds after the item's own deadline. */
+  groupUntil: number;
   result: Result | null;
   /** Wakes each request that waits for the result. */
   readonly wakes: (() => void)[];
@@ -95,7 +97,7 @@ export class Lane<Item, Result> {
       // A hold now ends sooner.
       wakeRequestsOf(this.#waiting[0]);
     }
-    const entry = { item, until, sender: null, result: null, wakes: [] };
+    const entry = { item, until, sender: null, groupUntil: Infinity, result: null, wakes: [] };
     this.#waiting.push(entry);
     this.#bytes += bytes;
     this.#pace.requestsArrived(now);
@@ -107,7 +109,7 @@ export class Lane<Item, Result> {
 
   /**
    * Waits until each entry has its result, and sends the next group when that falls to this request.
-   * @param endsAt when to stop waiting for other requests, which may be cancelled. A request's own group ends by itself.
+   * @param endsAt when to stop waiting. A request's own group is awaited to its end, unless it has a later deadline.
    */
   async wait(context: RequestContext, entries: readonly Entry<Item, Result>[], endsAt = Infinity): Promise<void> {
     // Each turn of the loop sleeps on a new promise, and points `wake` at it.
@@ -122,13 +124,16 @@ export class Lane<Item, Result> {
         continue;
       }
 
-      const awaitsOnlyOwnGroups = entries.every(({ result, sender }) => result !== null || sender === context);
-      if (!awaitsOnlyOwnGroups && now >= endsAt) return;
+      // Another request may be cancelled, so only this request's own groups surely end.
+      const endsByItself = entries.every(
+        ({ result, sender, groupUntil }) => result !== null || (sender === context && groupUntil <= endsAt),
+      );
+      if (!endsByItself && now >= endsAt) return;
 
       // With `new Promise` instead, a busy runtime may resume this request in the context of the group's sender.
       const { promise, resolve } = Promise.withResolvers<void>();
       wake = resolve;
-      const cancelTimer = awaitsOnlyOwnGroups ? null : this.#setTimer(context, duty, now, endsAt, resolve);
+      const cancelTimer = endsByItself ? null : this.#setTimer(context, duty, now, endsAt, resolve);
       await promise;
       cancelTimer?.();
     }
@@ -162,7 +167,9 @@ export class Lane<Item, Result> {
 
     // Slow disks or links also make groups late. The items then need the time that the last group took, and a margin.
     const lastChanceAt = this.#earliestUntil - this.#lastTookMs - limits.log.slowMs;
-    return Math.max(usualAt, lastChanceAt);
+    // A group whose sender was cancelled wakes nobody at its deadline.
+    const allEndedAt = latestDeadlineOf([...this.#underWay]) + 1;
+    return Math.max(usualAt, Math.min(lastChanceAt, allEndedAt));
   }
 
   #hasLateGroup(now: number): boolean {
@@ -192,10 +199,13 @@ export class Lane<Item, Result> {
     this.#waiting = [];
     this.#bytes = 0;
     this.#earliestUntil = Infinity;
-    for (const entry of entries) entry.sender = context;
 
     const sentAt = context.now();
-    const group = { sentAt, until: Math.max(...entries.map(({ until }) => until)) };
+    const group = { sentAt, until: latestDeadlineOf(entries) };
+    for (const entry of entries) {
+      entry.sender = context;
+      entry.groupUntil = group.until;
+    }
     this.#underWay.add(group);
     this.#pace.callSent(sentAt, entries.length);
 
@@ -230,6 +240,9 @@ export class Lane<Item, Result> {
     wakeRequestsOf(this.#waiting[0]);
   }
 }
+
+const latestDeadlineOf = (all: readonly { readonly until: number }[]): number =>
+  Math.max(...all.map(({ until }) => until));
 
 function wakeRequestsOf(entry: Entry<unknown, unknown> | undefined): void {
   for (const wake of entry?.wakes ?? []) wake();

@@ -53,7 +53,7 @@ export class ProposalLane extends Lane<EncodedProposal, Learned | Error> {
   }
 }
 
-/** An entry that was sent outlasts its deadline only if its sender was cancelled. It then never gets a result. */
+/** An entry that was sent and has outlasted its deadline may never get a result, because its sender may be cancelled. */
 function isAbandoned(entry: LaneEntry, now: number): boolean {
   const wasSent = entry.sender !== null;
   return wasSent && now >= entry.until;

@@ -90,7 +90,7 @@ function endOfWait(entries: readonly LaneEntry[], until: number): number {
   const lastEntryEndsAt = Math.max(...entries.map((entry) => entry.until));
   const deadline = Math.min(until, lastEntryEndsAt);
 
-  // The sender works until the last deadline of its group. Proposals join a group for this long, so that can be later.
+  // The sender works until the last deadline of its group. Proposals usually join a group for this long.
   return deadline + limits.gateway.coalescingWaitMs;
 }
 

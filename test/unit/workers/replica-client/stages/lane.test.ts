@@ -90,7 +90,7 @@ describe("[G72] while a group is a second late", () => {
     join("b");
     await fixture.pass(coalescingWaitMs);
     await fixture.pass(lateCallMs);
-    return { fixture, groups, join, sent: () => groups.map(({ items }) => items.join("")) };
+    return { fixture, lane, groups, join, sent: () => groups.map(({ items }) => items.join("")) };
   }
 
   it.each([
@@ -140,6 +140,29 @@ describe("[G72] while a group is a second late", () => {
     expect(sent()).toEqual(["a", "b"]);
     await fixture.pass(1);
     expect(sent()).toEqual(["a", "b", "cde"]);
+  });
+
+  it("the wait ends at the deadline of late groups whose senders were cancelled", async () => {
+    const { fixture, join, sent } = await withLateGroups();
+    join("c");
+    await fixture.pass(gatewayMs - (coalescingWaitMs + lateCallMs));
+    expect(sent()).toEqual(["a", "b"]);
+    await fixture.pass(1);
+    expect(sent()).toEqual(["a", "b", "c"]);
+  });
+
+  it("the sender of a held group does not wait for the deadline of a later item", async () => {
+    const { fixture, lane, join, sent } = await withLateGroups();
+    const { context } = fixture;
+    const endsAt = context.now() + 2_000;
+    const entry = lane.add(context, "c", 1, endsAt);
+    let hasEnded = false;
+    void lane.wait(context, [entry], endsAt).then(() => (hasEnded = true));
+    join("d");
+    await fixture.pass(2_000 - limits.log.slowMs);
+    expect([sent(), entry.sender === context, hasEnded]).toEqual([["a", "b", "cd"], true, false]);
+    await fixture.pass(limits.log.slowMs);
+    expect(hasEnded).toBe(true);
   });
 
   it("an item keeps the time that the last group has needed", async () => {
