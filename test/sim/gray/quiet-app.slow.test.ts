@@ -229,9 +229,9 @@ describe.each([11_000, 100_000])("[L38] a gateway that has paused for %i ms", (p
 });
 
 describe("[F11] the first put of a namespace", () => {
-  async function firstPut(startMs: number): Promise<HttpAnswer | null> {
+  async function firstPut(startMs: number, slowRegions = ["weur"]): Promise<HttpAnswer | null> {
     const { cluster, driver, world } = new Deployment("atlantic");
-    putToSleep(cluster.acceptor("weur"), startMs);
+    for (const region of slowRegions) putToSleep(cluster.acceptor(region), startMs);
     const request = new Request(`http://127.0.0.1${put.path}`, put);
     const answers: HttpAnswer[] = [];
     driver.begin(async () => {
@@ -245,6 +245,10 @@ describe("[F11] the first put of a namespace", () => {
 
   it.each([2_200, 3_300])("waits for one acceptor that starts in %i ms", async (startMs) => {
     expect((await firstPut(startMs))?.status).toBe(201);
+  });
+
+  it.each([2_200, 3_300])("waits for two acceptors that start in %i ms", async (startMs) => {
+    expect((await firstPut(startMs, ["enam", "weur"]))?.status).toBe(201);
   });
 
   it("is not applied if that acceptor misses the deadline", async () => {

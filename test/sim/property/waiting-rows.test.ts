@@ -86,6 +86,14 @@ test("[D6] steady groups keep the table of waiting rows bounded in bytes", async
   await fc.assert(property, { numRuns: 16, examples: examples.map(([one]) => [one]), ...withErrorInReport });
 });
 
+test("[D6] rows still wait after many sweeps", () => {
+  onTestFinished(lower({ waitingRows }));
+  const acceptor = new Acceptor();
+  for (let count = 0; count < 20; count += 1) acceptor.vote();
+  const fullness = Array.from({ length: 8 }, () => (acceptor.vote(), acceptor.fullness));
+  expect(Math.max(...fullness)).toBeGreaterThanOrEqual(1);
+});
+
 /** With the usual limits, no sweep begins for so few decisions. That leaves the table that 0.16.0 has left with many. */
 function withLargeTable(): Acceptor {
   const acceptor = new Acceptor();

@@ -69,6 +69,20 @@ it("[G70] starts many requests of a client that is alone at once, and the rest i
   expect([started, timers.size]).toEqual([upTo(2 * unqueuedPerTurn), 0]);
 });
 
+it("[G70] keeps a waiting request alive until it starts, because it may have to set the next timer", async () => {
+  flood(unqueuedPerTurn + queuedPerTurn + 1);
+  let open = 0;
+  const afterwards = (work: Promise<unknown>): void => {
+    open += 1;
+    void work.then(() => (open -= 1));
+  };
+  const verdict = send({ afterwards });
+  await nextTurn();
+  expect([verdict(), open]).toEqual(["wait", 1]);
+  while (timersOf(0).length > 0) await nextTurn();
+  expect([verdict(), open]).toEqual(["start", 0]);
+});
+
 it("[G70] does not count open requests, so 256 callers never wait", async () => {
   for (const count of [limits.gateway.startsPerTimer - 1, 256, 256, 256]) {
     started = [];
