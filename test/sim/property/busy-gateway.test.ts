@@ -54,7 +54,7 @@ class Gateway {
   readonly #scheduler = new FairScheduler();
   readonly #timers = new Agenda();
   readonly #arrivals = new Agenda();
-  #calls: { readonly attempt: Attempt; readonly startedAt: number; turns: number }[] = [];
+  #calls: { readonly attempt: Attempt; readonly startedAt: number; turns: number; readonly respond: () => void }[] = [];
   #now = 0;
 
   constructor(load: Load) {
@@ -99,7 +99,9 @@ class Gateway {
     void this.#scheduler.schedule(entrant, 0, async (verdict: Verdict) => {
       if (verdict.type === "refuse") return this.#end(attempt, false);
       this.#now += costMs.work;
-      this.#calls.push({ attempt, startedAt: this.#now, turns: turnsOfCall });
+      await new Promise<void>((respond) =>
+        this.#calls.push({ attempt, startedAt: this.#now, turns: turnsOfCall, respond }),
+      );
     });
   }
 
@@ -108,7 +110,9 @@ class Gateway {
       call.turns -= 1;
       const isLate = this.#now > call.startedAt + callMs;
       if (isLate) call.turns = 0;
-      if (call.turns === 0) this.#end(call.attempt, !isLate && !this.#hasLeft(call.attempt));
+      if (call.turns > 0) continue;
+      call.respond();
+      this.#end(call.attempt, !isLate && !this.#hasLeft(call.attempt));
     }
     this.#calls = this.#calls.filter(({ turns }) => turns > 0);
   }

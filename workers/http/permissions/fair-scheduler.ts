@@ -38,9 +38,19 @@ export class FairScheduler {
     respond: (verdict: Verdict) => Promise<Result>,
   ): Promise<Result> {
     const answered = this.activity.arrived(entrant.client, entrant.arrivedAt);
+    const proceed = (verdict: Verdict): Promise<Result> => {
+      const closed = verdict.type === "start" ? this.#turns.opened(entrant.arrivedAt) : null;
+      const response = respond(verdict);
+      const end = (): void => {
+        closed?.();
+        answered?.(entrant.now());
+      };
+      // The caller gets the response itself, because each further promise would delay it.
+      response.then(end, end);
+      return response;
+    };
     const verdict = this.#admit(entrant, bodyBytes);
-    const response = verdict instanceof Promise ? verdict.then(respond) : respond(verdict);
-    return answered === null ? response : response.finally(() => answered(entrant.now()));
+    return verdict instanceof Promise ? verdict.then(proceed) : proceed(verdict);
   }
 
   #admit(entrant: Entrant, bodyBytes: number): Verdict | Promise<Verdict> {

@@ -4,8 +4,8 @@
  * In each turn of its event loop, the runtime reads all requests that have arrived. A call to an object needs several
  * turns. If a crowd started at once, each turn would take seconds, and all calls would time out at idle objects.
  *
- * So only so many requests start in a turn. The others wait in queues, which take turns. A limit on open requests would
- * instead count waits and watches, and cut the throughput to a distant leader.
+ * So while many requests are open, only a few more start in each turn. The others wait in queues, which take turns.
+ * The turns of an idle thread are short, so waits, watches and calls to a distant leader hardly delay other requests.
  */
 import { limits } from "../../../src/support/limits.ts";
 
@@ -35,6 +35,8 @@ interface Waiting {
 
 export class Turns {
   readonly #isShared: (client: string, now: number) => boolean;
+  /** The requests that have started since this time, and have no response. */
+  #open = { since: -Infinity, count: 0 };
   #turn = 0;
   /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
   #started = 0;
@@ -53,7 +55,8 @@ export class Turns {
     if (this.#takePlace(entrant, now)) {
       // The counts include earlier turns until a timer has run. So that timer is set before a request has to wait.
       const usedUpShare = this.#startedBy.get(entrant.client) === limits.gateway.requestsPerTurn;
-      if (usedUpShare || this.#started >= limits.gateway.startsPerTimer) this.#setTimer(entrant, now);
+      const usedUpHalf = this.#isBusy && 2 * this.#started >= limits.gateway.startsPerTurn;
+      if (usedUpShare || usedUpHalf) this.#setTimer(entrant, now);
       return start;
     }
 
@@ -67,8 +70,21 @@ export class Turns {
     return verdict;
   }
 
+  /** Counts a request that has started. @returns the function to call when it has its response. */
+  opened(now: number): () => void {
+    // The count begins anew from time to time, because the platform may cancel a request before its response.
+    if (now >= this.#open.since + limits.gateway.gatewayMs) this.#open = { since: now, count: 0 };
+    const open = this.#open;
+    open.count += 1;
+    return () => void (open.count -= 1);
+  }
+
+  get #isBusy(): boolean {
+    return this.#queues.size > 0 || this.#open.count >= limits.gateway.busyRequests;
+  }
+
   get #isTurnFull(): boolean {
-    return this.#started >= (this.#queues.size > 0 ? limits.gateway.queuedPerTurn : limits.gateway.unqueuedPerTurn);
+    return this.#isBusy && this.#started >= limits.gateway.startsPerTurn;
   }
 
   /** Counts a start of this request's client in the current turn. @returns false if the turn has no place for it. */

@@ -4,11 +4,13 @@ import { limits } from "../../../../src/support/limits.ts";
 import { clientOf, FairScheduler } from "../../../../workers/http/permissions/fair-scheduler.ts";
 import type { Entrant, Verdict } from "../../../../workers/http/permissions/turns.ts";
 
-const { requestsPerTurn, unqueuedPerTurn, queuedPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
+const { requestsPerTurn, busyRequests, startsPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
 /** Each timer with its length. */
 const timers = new Map<() => void, number>();
 let queue: FairScheduler;
 let now: number;
+/** Requests stay open until a test resolves this. */
+let responses: PromiseWithResolvers<void>;
 /** The requests of `flood` by their numbers, in the order of their verdicts. */
 let started: number[];
 let refused: number[];
@@ -16,6 +18,7 @@ let retryAfterSeconds: number[];
 
 beforeEach(() => {
   timers.clear();
+  responses = Promise.withResolvers();
   queue = new FairScheduler();
   [now, started, refused, retryAfterSeconds] = [0, [], [], []];
 });
@@ -31,6 +34,7 @@ function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBy
   void queue.schedule({ ...usual, arrivedAt: now, now: () => now, after, ...given }, bodyBytes, async (verdict) => {
     state = verdict.type;
     then?.(verdict);
+    await responses.promise;
   });
   return () => state;
 }
@@ -61,16 +65,16 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) 
 it("[G70] starts many requests of a client that is alone at once, and the rest in later turns", async () => {
   beActive("other");
   now = limits.gateway.activeClientMs;
-  flood(2 * unqueuedPerTurn);
-  expect(started).toHaveLength(unqueuedPerTurn - 2);
+  flood(2 * busyRequests);
+  expect(started).toHaveLength(busyRequests - 2);
   await nextTurn();
-  expect(started).toEqual(upTo(unqueuedPerTurn - 2 + queuedPerTurn));
+  expect(started).toEqual(upTo(busyRequests - 2 + startsPerTurn));
   while (timersOf(0).length > 0) await nextTurn();
-  expect([started, timers.size]).toEqual([upTo(2 * unqueuedPerTurn), 0]);
+  expect([started, timers.size]).toEqual([upTo(2 * busyRequests), 0]);
 });
 
 it("[G70] keeps a waiting request alive until it starts, because it may have to set the next timer", async () => {
-  flood(unqueuedPerTurn + queuedPerTurn + 1);
+  flood(busyRequests + startsPerTurn + 1);
   let open = 0;
   const afterwards = (work: Promise<unknown>): void => {
     open += 1;
@@ -83,24 +87,39 @@ it("[G70] keeps a waiting request alive until it starts, because it may have to 
   expect([verdict(), open]).toEqual(["start", 0]);
 });
 
-it("[G70] does not count open requests, so 256 callers never wait", async () => {
-  for (const count of [limits.gateway.startsPerTimer - 1, 256, 256, 256]) {
-    started = [];
-    flood(count);
-    expect(started).toHaveLength(count);
+it("[G70] never delays 256 callers, and sets no timer for them", async () => {
+  for (let round = 1; round <= 3; round += 1) {
+    flood(256);
+    expect([started.length, timers.size]).toEqual([round * 256, 0]);
+    responses.resolve();
+    responses = Promise.withResolvers();
     await nextTurn();
   }
 });
 
+it("[G70] starts some requests in each turn beside open ones, and forgets those that never end", async () => {
+  flood(busyRequests + 1);
+  await nextTurn();
+  await nextTurn();
+  started = [];
+  flood(startsPerTurn + 1);
+  expect(started).toHaveLength(startsPerTurn);
+  await nextTurn();
+  await nextTurn();
+  [now, started] = [limits.gateway.gatewayMs, []];
+  flood(256);
+  expect(started).toHaveLength(256);
+});
+
 it("[G70] serves the newest request of a queue that is far behind, and refuses those whose time is up", async () => {
-  flood(unqueuedPerTurn + queuedPerTurn + 2);
+  flood(busyRequests + startsPerTurn + 2);
   now = newestFirstMs;
   await nextTurn();
-  expect(started[unqueuedPerTurn]).toBe(unqueuedPerTurn + queuedPerTurn + 1);
+  expect(started[busyRequests]).toBe(busyRequests + startsPerTurn + 1);
   await fire(timersOf(startWaitMs));
   await nextTurn();
-  expect(refused).toEqual([unqueuedPerTurn, unqueuedPerTurn + 1]);
-  expect([started.length, timers.size]).toEqual([unqueuedPerTurn + queuedPerTurn, 0]);
+  expect(refused).toEqual([busyRequests, busyRequests + 1]);
+  expect([started.length, timers.size]).toEqual([busyRequests + startsPerTurn, 0]);
 });
 
 it.each([
@@ -108,13 +127,13 @@ it.each([
   [2_001, 3],
   [9_001, 8],
 ])("[G70] asks the clients of a queue of %i requests to wait for %i s", async (length, seconds) => {
-  flood(unqueuedPerTurn + length);
+  flood(busyRequests + length);
   await fire(timersOf(startWaitMs).slice(0, 1));
   expect(retryAfterSeconds).toEqual([seconds]);
 });
 
 it("[G70] starts a request of another kind or client in the next turn", async () => {
-  flood(3 * unqueuedPerTurn);
+  flood(3 * busyRequests);
   const others = [send({ kind: () => "leases" }), send({ client: "other" })];
   await nextTurn();
   expect(others.map((stateOf) => stateOf())).toEqual(["start", "start"]);
@@ -123,7 +142,7 @@ it("[G70] starts a request of another kind or client in the next turn", async ()
 it("[G70] serves a crowd of different clients in the order of their arrival", async () => {
   const order: number[] = [];
   const visit = (at: number) => send({ client: `visitor ${at}` }, () => order.push(at));
-  const count = 2 * unqueuedPerTurn;
+  const count = 2 * busyRequests;
   for (const at of upTo(count)) visit(at);
   await nextTurn();
   visit(count);
