@@ -17,6 +17,7 @@ runMenu("bench", {
   capacity: entry("bench/capacity.ts", "what one namespace takes in a model of Cloudflare, in virtual time"),
   clock: entry("bench/clock.ts", "the error and the bill of a page's clock, beside Cristian's method, in virtual time"),
   bursts: entry("bench/bursts.ts", "many writes at once: beside etcd, and over a slow line"),
+  overload: entry("bench/overload.ts", "fixed rates beyond the capacity, a pause and a burst, beside etcd"),
   expiry: entry("bench/expiry.ts", "many keys, leases or instances that end together, beside etcd"),
   features: entry("bench/features.ts", "features through the library, HTTP and the command, at two sizes"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),

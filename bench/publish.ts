@@ -25,6 +25,7 @@ const parts = [
   "capacity",
   "clock",
   "bursts",
+  "overload",
   "latency",
   "start",
   "growth",
@@ -33,9 +34,10 @@ const parts = [
   "fleet",
   "doctor",
 ];
-/** These flags keep the whole run at about an hour. */
+/** These flags keep the whole run at little more than an hour. */
 const fullFlags: Readonly<Record<string, readonly string[]>> = {
   outage: ["--rounds", String(outageRounds), "--seconds", "4"],
+  overload: ["--rounds", "1"],
   growth: ["--keys", "250000"],
   backup: ["--keys", "250000"],
   fleet: ["--instances", "1000", "--minutes", "1"],
@@ -49,7 +51,7 @@ const directory = ".cache/bench";
 const help = `Usage: npm run bench -- publish [flags]
 
 Runs the benchmarks of the manual, and rewrites its tables and charts. That takes about an hour on an idle machine.
-Needs the npm registry, and: apt-get install etcd-server etcd-client wrk redis-server golang-go golang-etcd-server-dev
+Needs the npm registry, and: apt-get install etcd-server etcd-client haproxy wrk redis-server golang-go golang-etcd-server-dev
 
 A part whose result is in ${directory}, from the same code and machine, does not run again.
 

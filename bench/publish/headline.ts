@@ -1,6 +1,7 @@
 /** The README's table of wins and losses. It repeats cells of the pages with measured tables. Pure. */
 import { CommandError } from "../../src/program/errors.ts";
 import { markdownOf } from "../../test/support/measuring/report.ts";
+import { loads } from "../overload/loads.ts";
 import { defaultRegions, farCaller } from "../servers/places.ts";
 import type { Latency } from "./charts.ts";
 
@@ -29,6 +30,12 @@ const numberIn = (cell = ""): number => Number.parseInt(cell.replaceAll(",", "")
 function medianIn(cell: string): string {
   const ms = numberIn(cell);
   return `${(ms / 1_000).toFixed(ms < 995 ? 2 : 1)} s`;
+}
+
+/** @returns the goodput after a pause. A server that still works off its backlog exceeds 100 %, which is no merit. */
+function recoveryIn(text: string, server: string): string {
+  const [, goodput = ""] = rowIn(text, "overload", server, "proposals", loads.pause.title);
+  return numberIn(goodput) > 100 ? "100 %" : goodput;
 }
 
 /** @param page the text of the page on performance. */
@@ -61,6 +68,10 @@ export function headlineOf(text: string): string {
     [
       "The slowest decision while the leader's region hangs",
       ...withWinner("lower", medianIn(hungProposal), medianIn(hungCreate)),
+    ],
+    [
+      "Decisions that succeed 5 s after all servers have paused for 5 s, at 70 % of their capacity",
+      ...withWinner("higher", recoveryIn(text, "three processes"), recoveryIn(text, "etcd")),
     ],
     [
       "Decisions a second with random ids, from 512 callers of the library (etcd: npm's `etcd3`)",

@@ -1,10 +1,23 @@
-/** Starts Synod as users do, with the three processes of `npm run cluster`. */
+/** Starts Synod as users do, with the three processes of `npm run cluster`, or the one of `npm start`. */
 import { randomUUID } from "node:crypto";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
+import type * as Launcher from "../../src/launcher/single.ts";
 import { leaderAt } from "../../test/support/processes/gateway.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
 import type { System } from "../../test/support/measuring/system.ts";
+
+const ownCheckout = join(import.meta.dirname, "../..");
+
+/** @param root the checkout to run. The default is this one. */
+export async function startSynodProcess(resources: Resources, root = ownCheckout): Promise<System> {
+  const { startSingle } = (await import(resolve(root, "src/launcher/single.ts"))) as typeof Launcher;
+  const log = (line: string): void => resources.log.add(line);
+  const { url, pid, stop } = await startSingle({ dataDir: resources.subdirectory(randomUUID()), port: 0, log });
+  resources.add(stop);
+  await fetch(`${url}/kv/bench`, { method: "PUT", body: "hello" });
+  return { name: "Synod", language: "synod", gateways: [url], roots: [{ role: "runtime", pid }] };
+}
 
 /**
  * @param root the checkout to run. The default is this one.
@@ -12,7 +25,7 @@ import type { System } from "../../test/support/measuring/system.ts";
  */
 export async function startSynodCluster(
   resources: Resources,
-  root = join(import.meta.dirname, "../.."),
+  root = ownCheckout,
   flags: readonly string[] = [],
 ): Promise<System> {
   const args = [join(root, "scripts/cluster.ts"), "--base-port", "0", "--data", resources.subdirectory(randomUUID())];

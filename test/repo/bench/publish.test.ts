@@ -38,6 +38,10 @@ const tables = {
   outage: rowsOf("decision;1;2 (3);4 (5);500 (900);1,500 (2,000)", "lookup;1;2 (3);;120 (130);"),
   writes: rowsOf("puts;512;1;2", "decisions;1;70;270", ";512;900;400", "decisions with random ids;512;300;410"),
   "http-decisions": rowsOf("decisions;1;80;280", ";63;600;1,200", "decisions with random ids;63;510;1,100"),
+  overload: rowsOf(
+    "three processes;proposals;70 % and a pause of 5 s;1,500;120 %",
+    "etcd;proposals;70 % and a pause of 5 s;2,000;90 %",
+  ),
   lookups: rowsOf(
     "lookups of 3 instances;1;3;4",
     "lookups of 3 instances;63;5;6",
@@ -74,6 +78,7 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
     "(etcd: npm's `etcd3`) | 300 | **410** |",
     "| The same with rising ids | **900** | 400 |",
     "| Decisions a second with random ids, over plain HTTP (etcd: its JSON gateway) | 510 | **1,100** |",
+    "of their capacity | **100 %** | 90 % |",
     "| A lock from Sydney | 440 ms | **278 ms** |",
     "(simulated) | 669 ms | **270 ms** |",
   ]) {
