@@ -14,9 +14,8 @@ const backOffMaxMs = 2_000;
 const usualRetryAfterMs = 1_000;
 /** In an overload, the random part of a pause grows up to this time. */
 const spreadMaxMs = 8_000;
-/** A call that fails for longer than the default timeout may be in a crowd. */
+/** A proposal that fails for longer than the default timeout may be in a crowd, whose retries need more time to drain. */
 const crowdedAfterMs = 15_000;
-/** The retries of a crowd's proposals need more time to drain. */
 const crowdSpreadMaxMs = 60_000;
 
 /** The pause after a number of failures, with full jitter, in ms. */
@@ -42,11 +41,10 @@ export function drawPauseMs({ kind, error, failures, ageMs, leftMs }: FailedRequ
   if (kind === "urgent")
     return Math.max(backOff(failures), asksForRelief ? Math.min(askedMs, usualRetryAfterMs) : askedMs);
 
-  // The first timeouts more often show a dead connection than an overload.
-  const isOld = ageMs > crowdedAfterMs;
-  const keepsTimingOut = isOld && error.code === "deadline";
-  const mayBeInCrowd = isOld && kind === "proposal" && error.status === 503;
-  if (!asksForRelief && !keepsTimingOut && !mayBeInCrowd) return Math.max(backOff(failures), askedMs);
+  // Other calls mostly time out on a dead connection or a slow line, where a pause only wastes their time.
+  const isUnserved = error.status === 503 || error.code === "deadline";
+  const mayBeInCrowd = kind === "proposal" && isUnserved && ageMs > crowdedAfterMs;
+  if (!asksForRelief && !mayBeInCrowd) return Math.max(backOff(failures), askedMs);
 
   // The pause leaves the call half of its remaining time for further attempts.
   const spreadMs = Math.min(Math.max(ageMs, askedMs), mayBeInCrowd ? crowdSpreadMaxMs : spreadMaxMs);

@@ -27,7 +27,8 @@ it.each<[string, Parameters<typeof rangeOf>[0], readonly number[]]>([
   ["busy acceptors", { error: refusal("no-quorum", 5), kind: "proposal", ageMs: 4_500 }, [5_000, 10_000]],
   ["an outage", { error: refusal("no-quorum", 1), kind: "proposal", ageMs: 4_500 }, [1_000, 1_000]],
   ["a second timeout", { error: timeout, ageMs: 12_000, failures: 1 }, [0, 100]],
-  ["a third timeout", { error: timeout, ageMs: 18_000, failures: 2 }, [0, 8_000]],
+  ["a third timeout", { error: timeout, ageMs: 18_000, failures: 2 }, [0, 200]],
+  ["a third timeout of a proposal", { error: timeout, ageMs: 18_000, failures: 2, kind: "proposal" }, [0, 18_000]],
   ["a third timeout of a renewal", { error: timeout, ageMs: 18_000, failures: 2, kind: "urgent" }, [0, 200]],
 ])("[G52] the shortest and the longest pause after %s", (_, request, range) => {
   expect(rangeOf(request)).toEqual(range);
