@@ -40,7 +40,7 @@ export interface LoadResult {
   readonly course: readonly number[];
 }
 
-export const pauseAtMs = 10_000;
+const pauseAtMs = 10_000;
 const periodMs = 5_000;
 
 /** @returns a function that chooses the gateway of one request. */
