@@ -8,6 +8,7 @@ import { checkEveryState, type Pinned } from "./change/every-state.ts";
 // Later sets have proposers with rounds below, between and above those of the earlier sets (M6).
 const models: readonly Pinned[] = [
   { register: "decision", rounds: [[2], [1], [3]], states: 10_371 },
+  { register: "decision", rounds: [[2, 4], [3], [1, 5]], states: 194_664 },
   {
     register: "slot",
     rounds: [
