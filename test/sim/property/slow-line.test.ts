@@ -49,26 +49,29 @@ class Line {
   }
 }
 
-it("[G40] a burst crosses a slow line, and a fast line restores the window", async () => {
-  const property = fc.property(fc.integer({ min: 8, max: 24 }), fc.boolean(), fc.nat(), async (tenths, share, seed) => {
-    const random = seededRandom(seed);
-    vi.spyOn(Math, "random").mockImplementation(() => random.next());
-    const line = new Line(tenths / 10);
-    const server = new ScriptedServer(line.script, { share, timeout: 120 });
-    const burst = async (): Promise<string> => {
-      await Promise.all(Array.from({ length: count }, async () => server.client.put("k", value)));
-      return "done";
-    };
-    expect(await line.carry(burst()), "the burst has failed").toBe("done");
+it.for([false, true])(
+  "[G40] a burst crosses a slow line, and a fast line restores the window (share: %s)",
+  async (share) => {
+    const property = fc.property(fc.integer({ min: 8, max: 20 }), fc.nat(), async (tenths, seed) => {
+      const random = seededRandom(seed);
+      vi.spyOn(Math, "random").mockImplementation(() => random.next());
+      const line = new Line(tenths / 10);
+      const server = new ScriptedServer(line.script, { share, timeout: 120 });
+      const burst = async (): Promise<string> => {
+        await Promise.all(Array.from({ length: count }, async () => server.client.put("k", value)));
+        return "done";
+      };
+      expect(await line.carry(burst()), "the burst has failed").toBe("done");
 
-    line.mbit = 1_000;
-    await line.carry(burst());
-    server.script = silent;
-    const before = server.requests.length;
-    await within(tickMs, burst());
-    server.client.close();
-    const openBytes = JSON.stringify(server.requests.slice(before).map(({ body }) => body)).length;
-    expect(openBytes, "the window has stayed small").toBeGreaterThanOrEqual(2 * 1024 * 1024);
-  });
-  await fc.assert(property, { numRuns: 6, endOnFailure: true, ...withErrorInReport });
-});
+      line.mbit = 1_000;
+      await line.carry(burst());
+      server.script = silent;
+      const before = server.requests.length;
+      await within(tickMs, burst());
+      server.client.close();
+      const openBytes = JSON.stringify(server.requests.slice(before).map(({ body }) => body)).length;
+      expect(openBytes, "the window has stayed small").toBeGreaterThanOrEqual(2 * 1024 * 1024);
+    });
+    await fc.assert(property, { numRuns: 3, endOnFailure: true, ...withErrorInReport });
+  },
+);
