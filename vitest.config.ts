@@ -83,7 +83,7 @@ export default defineConfig({
           expect: { poll: { timeout: 120_000 } },
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          include: ["test/runtime/**/*.test.ts", "test/e2e/runtime/*.test.ts"],
+          include: ["test/runtime/**/*.test.ts", "test/e2e/runtime/**/*.test.ts"],
           // What checks look at must listen outside of the runtime.
           globalSetup: ["test/runtime/checked-server.ts"],
           setupFiles: ["test/runtime/worker-import.ts", "test/runtime/warm-up.ts", "test/runtime/clean-up.ts"],

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import type { ClaimJson, JobJson } from "../../../src/client/json-types.ts";
 import { expectProblem, freshNamespace, get, jsonIn, postJson, put, putJson, send, until } from "../../runtime/api.ts";
-import { consul, consulError, newSession, putText } from "../../runtime/compat/consul/client.ts";
-import { b64, etcdError, post } from "../../runtime/compat/etcd/client.ts";
+import { consul, consulError, newSession, putText } from "./compat/consul/client.ts";
+import { b64, etcdError, post } from "./compat/etcd/client.ts";
 
 const bytes = 1_000_000;
 const storageOf = async (ns: string) => (await jsonIn(await get(`${ns}/status`)))["storage"];

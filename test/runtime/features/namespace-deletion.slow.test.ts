@@ -6,7 +6,7 @@ import { configOf } from "../../../workers/config.ts";
 import { local } from "../../../workers/package.ts";
 import { isolateMemory } from "../../../workers/replica-client/memory.ts";
 import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, put, send, until } from "../api.ts";
-import { b64, etcd, Lines } from "../compat/etcd/client.ts";
+import { b64, etcd, Lines } from "../../e2e/runtime/compat/etcd/client.ts";
 import { createToken } from "../tokens.ts";
 
 const bindings = env as unknown as Bindings;

@@ -4,7 +4,7 @@ import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
 import { lower } from "../../../support/lower-limits.ts";
 import { freshNamespace, get, patiently, postJson, put, send } from "../../api.ts";
-import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
+import { b64, etcd, etcdError, Lines, post } from "../../../e2e/runtime/compat/etcd/client.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
 import { replicaOf, Socket } from "../../watching.ts";
 

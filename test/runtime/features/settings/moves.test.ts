@@ -12,8 +12,8 @@ import {
   send,
   valueOf,
 } from "../../api.ts";
-import { consulError, putText } from "../../compat/consul/client.ts";
-import { b64, etcd, etcdError, Lines, post } from "../../compat/etcd/client.ts";
+import { consulError, putText } from "../../../e2e/runtime/compat/consul/client.ts";
+import { b64, etcd, etcdError, Lines, post } from "../../../e2e/runtime/compat/etcd/client.ts";
 import { Socket, Stream } from "../../watching.ts";
 
 const move = async (ns: string, state: string, headers: Record<string, string> = {}): Promise<Response> =>
