@@ -38,6 +38,12 @@ function recoveryIn(text: string, server: string): string {
   return numberIn(goodput) > 100 ? "100 %" : goodput;
 }
 
+/** If both servers fail most calls, neither is the winner. */
+function recoveriesIn(text: string): readonly string[] {
+  const [synod, etcd] = [recoveryIn(text, "three processes"), recoveryIn(text, "etcd")];
+  return Math.max(numberIn(synod), numberIn(etcd)) < 50 ? [synod, etcd] : withWinner("higher", synod, etcd);
+}
+
 /** @param page the text of the page on performance. */
 export const latenciesIn = (page: string): readonly Latency[] =>
   [...defaultRegions, farCaller.name].flatMap((region) => {
@@ -71,7 +77,7 @@ export function headlineOf(text: string): string {
     ],
     [
       "Decisions that succeed 5 s after all servers have paused for 5 s, at 70 % of their capacity",
-      ...withWinner("higher", recoveryIn(text, "three processes"), recoveryIn(text, "etcd")),
+      ...recoveriesIn(text),
     ],
     [
       "Decisions a second with random ids, from 512 callers of the library (etcd: npm's `etcd3`)",
