@@ -42,7 +42,7 @@ function expectOneWinner(decisions: readonly Decision[]): void {
 
 it.each([
   // As the manual says, many calls time out in some of these sales. The last test shows what helps then.
-  { way: "through local", visitors: 3_000, isLocal: true, saleSeed: 2 },
+  { way: "through local", visitors: 4_000, isLocal: true, saleSeed: 2 },
   { way: "with an API token", visitors: 3_000, isLocal: false },
 ])("[G7] the library's retries give $visitors visitors in a second one winner $way", async (sale) => {
   const { decisions, retries } = await sellWithLibrary(sale, async (synod, visitor) => synod.decide("seat", visitor));
