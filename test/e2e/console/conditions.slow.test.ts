@@ -5,7 +5,6 @@ import "./switches.ts";
 import "./trimmed-history.ts";
 import "./earlier-pages.ts";
 import "./silence.ts";
-import "./cluster.ts";
 import "./five-regions.ts";
 import { useBrowser } from "./fixture.ts";
 

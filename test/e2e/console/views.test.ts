@@ -1,4 +1,4 @@
-/** What the views of the console show. */
+/** What the views of the console show, also while regions fail. */
 import "./overview.ts";
 import "./attention.ts";
 import "./old-trouble.ts";
@@ -17,6 +17,7 @@ import "./details.ts";
 import "./places.ts";
 import "./outdated-dialogs.ts";
 import "./every-view.ts";
+import "./cluster.ts";
 import { useBrowser } from "./fixture.ts";
 
 useBrowser();
