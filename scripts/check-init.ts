@@ -1,7 +1,7 @@
 /**
  * Goes a new user's way outside of the repository: installs the packed package, runs `synod init`, and then the
- * project's own commands. Drives the app under `wrangler dev`, also across a restart. Needs the npm registry.
- * With `--all`, it also checks the README's Worker, the standalone project, and that the recorded projects work unchanged,
+ * project's own commands. Drives the app under `wrangler dev`, also across a restart, and then the README's Worker. Needs the npm registry.
+ * With `--all`, it also checks the standalone project, and that the recorded projects work unchanged,
  * with the tools that they pin. The app's data then moves to the older runtime of such a project, and back.
  *
  *   npm run suite -- starter [--all]
@@ -190,10 +190,9 @@ for (const path of [first, tarball]) rmSync(path, { recursive: true });
 const app = join(scratch, "My App");
 checkCommands(app);
 const made = await driveApp(app);
-if (!values.all) process.exit();
-
-await checkReleasedProjects(app, made);
+if (values.all) await checkReleasedProjects(app, made);
 await driveWorkerOfReadme(app);
+if (!values.all) process.exit();
 
 run(app, env, command, "init", "../synod", "--standalone");
 const standalone = join(scratch, "synod");
