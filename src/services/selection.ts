@@ -5,6 +5,7 @@
 import { limits } from "../support/limits.ts";
 import { onceForEach } from "../support/memory/once-for-each.ts";
 import { seededRandom } from "../support/random.ts";
+import { weightInUse } from "../support/weights.ts";
 import { matchesHealth } from "./health.ts";
 import type { InstanceView, Lookup, NodeView } from "./model.ts";
 
@@ -48,7 +49,7 @@ function afterFailover(found: readonly InstanceView[], { failover }: Lookup): re
 /** Leaves out the instances that are suspect or have the weight 0, unless no other remains (SPEC S4). */
 function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
   // A critical instance has no weight. Only a lookup that asks for such instances finds them.
-  const wanted = found.filter((one) => !one.suspect && (one.status === "critical" || weightOf(one) > 0));
+  const wanted = found.filter((one) => !one.suspect && (one.status === "critical" || weightInUse(one) > 0));
   return wanted.length > 0 ? wanted : found;
 }
 
@@ -82,8 +83,6 @@ function ordered(found: readonly InstanceView[], order: Lookup["order"]): readon
   }
 }
 
-const weightOf = ({ status, weights }: InstanceView): number => (status === "critical" ? 0 : weights[status]);
-
 /**
  * Weighted random order without replacement (Efraimidis and Spirakis 2006): an instance comes first with the
  * probability of its share of all weights. Instances with weight 0 come last, in random order.
@@ -92,7 +91,7 @@ function byWeight(found: readonly InstanceView[], seed: number): readonly Instan
   const random = seededRandom(seed);
   return found
     .map((instance) => {
-      const weight = weightOf(instance);
+      const weight = weightInUse(instance);
       const draw = -Math.log(1 - random.next());
       return { instance, hasNoWeight: weight === 0, sortKey: weight === 0 ? draw : draw / weight };
     })

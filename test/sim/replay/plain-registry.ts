@@ -175,7 +175,8 @@ export function chosenBy(lookup: Lookup, all: readonly PlainInstance[]): readonl
   });
   if (lookup.failover.length === 0) return found;
   const forTraffic = found.filter(
-    ({ suspect, status, weights }) => !suspect && (status === "critical" || weights[status] > 0),
+    ({ suspect, status, weights }) =>
+      !suspect && (status === "critical" || (weights.passing > 0 && weights[status] > 0)),
   );
   for (const candidates of [forTraffic, found]) {
     for (const preferred of lookup.failover) {

@@ -70,6 +70,7 @@ describe("failover", () => {
     { suspect: true },
     { weights: { passing: 0, warning: 1 } },
     { status: "warning", weights: { passing: 1, warning: 0 } },
+    { status: "warning", weights: { passing: 0, warning: 1 } },
   ])("[S4] passes over a region whose instances have %j, unless no other region of the list remains", (parts) => {
     const some = [in_("a", "oc", parts), in_("b", "weur", parts), in_("c", "weur"), in_("d", "wnam")];
     expect(names(some, { failover: regions("oc", "weur") })).toEqual(["c"]);
@@ -108,9 +109,18 @@ describe("orders", () => {
   });
 
   test("an instance with a warning uses its warning weight, and a critical one has weight 0", () => {
-    const weights = { passing: 0, warning: 5 };
-    const all = [made("c", { status: "critical" }), made("p", { weights }), made("w", { status: "warning", weights })];
+    const weights = { passing: 1, warning: 65_535 };
+    const all = [
+      made("c", { status: "critical", weights }),
+      made("p", { weights }),
+      made("w", { status: "warning", weights }),
+    ];
     for (let seed = 0; seed < 20; seed += 1) expect(names(all, { order: { type: "weighted", seed } })[0]).toBe("w");
+  });
+
+  test("[S38] a standby stays last while its check warns", () => {
+    const all = [made("a", { status: "warning", weights: { passing: 0, warning: 5 } }), made("b")];
+    for (let seed = 0; seed < 20; seed += 1) expect(names(all, { order: { type: "weighted", seed } })[0]).toBe("b");
   });
 
   test("round robin: every instance comes first in turn", () => {

@@ -7,6 +7,7 @@ import { agentNode, maintenanceCheck, nodeMaintenanceCheck, sameNode } from "../
 import { isIpv4, isIpv6 } from "../../../../src/services/addresses.ts";
 import type { LocatedCheck, CheckView, InstanceView, NodeView } from "../../../../src/services/model.ts";
 import { asRegistered, outputOf } from "../../../../src/services/checks/probes.ts";
+import { weightInUse } from "../../../../src/support/weights.ts";
 import type { Field } from "./filter.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -44,7 +45,11 @@ function taggedAddresses({ address, port, taggedAddresses: own }: InstanceView):
   };
 }
 
-const weightsToJson = ({ weights }: InstanceView) => ({ Passing: weights.passing, Warning: weights.warning });
+/** A proxy picks one of the two by the status. So a standby has 0 for both, whatever is stored. */
+const weightsToJson = ({ weights }: InstanceView) => ({
+  Passing: weightInUse({ status: "passing", weights }),
+  Warning: weightInUse({ status: "warning", weights }),
+});
 
 /** The service's name as it was registered. */
 const titleOf = ({ service, spelling }: Pick<InstanceView, "service" | "spelling">): string => spelling ?? service;
