@@ -274,6 +274,9 @@ describe("[S18] a request", () => {
     [{ address: "::1", port: 80 }, "http://[::1]:80/a"],
     [{ port: 443 }, "https://127.0.0.1:443/a"],
     [{ port: 8443, meta: { scheme: "https" } }, "https://127.0.0.1:8443/a"],
+    [{ port: 8443, meta: { scheme: "https:" } }, "https://127.0.0.1:8443/a"],
+    [{ port: 8443, meta: { scheme: " HTTPS://" } }, "https://127.0.0.1:8443/a"],
+    [{ port: 8080, meta: { scheme: "http:" } }, "http://127.0.0.1:8080/a"],
     [{ address: "127.0.0.1/b?" }, undefined],
   ])("to an instance with %j has the URL %s", async (fields, url) => {
     const { call, list } = await serviceOf(["works"]);
