@@ -137,7 +137,7 @@ func main() {
 		fmt.Println("lost to:", decision.Value)
 	}
 
-	// A server repeats this request three times per ttl, and only logs an error.
+	// A server then renews three times per ttl with POST /services, and only logs an error.
 	instance := []byte(`{"address":"127.0.0.1","port":8080,"ttl":600}`)
 	check(send("PUT", "/services/"+service+"/"+service+"-go", instance, &struct{}{}))
 	var lookup struct {

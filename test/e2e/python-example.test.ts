@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { certificateAuthority } from "../support/certificates.ts";
-import { served } from "../support/served.ts";
+import { served, servedSynod } from "../support/served.ts";
 import { hasProgram } from "../support/missing.ts";
 
 it.skipIf(!hasProgram("python3"))("counter.py passes the browser integrity check", async () => {
@@ -24,6 +24,37 @@ it.skipIf(!hasProgram("python3"))("counter.py passes the browser integrity check
   const env = { PATH: process.env["PATH"], SYNOD_URL: server.url };
   expect((await promisify(execFile)("python3", ["-B", program], { env })).stdout).toBe("1\n");
 });
+
+it.skipIf(!hasProgram("python3"))(
+  "service.py replaces an old address, keeps an operator's weight, and returns after a removal",
+  async () => {
+    const { url, stop } = await servedSynod();
+    onTestFinished(stop);
+    // Each wait between two renewals prints the instance, and takes the operator's next step instead.
+    const program = `
+import http.server, json, runpy, synod, sys, threading
+path, steps = None, [("PATCH", '{"weights":{"passing":0}}'), ("GET", None), ("DELETE", None), None]
+def leave_old_copy(server):
+    global path
+    path = f"/services/hello/hello-{server.server_port}"
+    synod.send("PUT", path, '{"address":"127.0.0.2","port":1,"ttl":600}')
+def operate(event, seconds=None, wait=threading.Event.wait):
+    if seconds is None: return wait(event)
+    found = json.loads(synod.send("GET", path)[1])
+    print(found["address"], found["weights"]["passing"])
+    step = steps.pop(0) or sys.exit()
+    synod.send(step[0], path, step[1])
+http.server.ThreadingHTTPServer.server_activate, threading.Event.wait = leave_old_copy, operate
+http.server.ThreadingHTTPServer.serve_forever = lambda _: None
+runpy.run_path("service.py")`;
+    const options = {
+      cwd: new URL("../../examples/python", import.meta.url),
+      env: { PATH: process.env["PATH"], SYNOD_URL: url },
+    };
+    const { stdout } = await promisify(execFile)("python3", ["-B", "-c", program], options);
+    expect(stdout.trim().split("\n")).toEqual(["127.0.0.1 1", "127.0.0.1 0", "127.0.0.1 0", "127.0.0.1 1"]);
+  },
+);
 
 it
   .skipIf(!hasProgram("python3"))

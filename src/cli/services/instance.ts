@@ -38,7 +38,8 @@ export const instance = command({
   verbs: verbsOf(forms),
   words: [1, Infinity],
   flags,
-  notes: `put registers or renews, and replaces all fields. FILE, or standard input, has the output of get, or JSON such as:
+  notes: `put registers or renews. It replaces all fields, also those that set has changed.
+FILE, or standard input, has the output of get, or JSON such as:
 
   {"address":"10.0.0.5","port":8080,"ttl":60}
 
