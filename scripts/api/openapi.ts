@@ -118,6 +118,8 @@ function contentOf(
 
 function requestBodyOf({ body, example }: Route, schemas: SchemaConverter): object {
   const content = contentOf(body ?? {}, example.body, schemas);
+  if (body?.otherJsonType !== undefined)
+    Object.assign(content, contentOf({ ...body, jsonType: body.otherJsonType }, null, schemas));
   return Object.keys(content).length === 0 ? {} : { requestBody: { required: body?.optional !== true, content } };
 }
 

@@ -63,6 +63,11 @@ describe("the OpenAPI document", () => {
     for (const { schema, example } of [...inUrl, ...sent, ...received]) expect(faultsOf(schema, example)).toBeNull();
   });
 
+  it.each(["PATCH /services/{service}/{instance}", "PATCH /queues/{queue}"])("has both media types of %s", (name) => {
+    const { content = {} } = operations.find(({ request }) => request === name)?.requestBody ?? {};
+    expect(Object.keys(content)).toEqual(["application/json", "application/merge-patch+json"]);
+  });
+
   it.each([
     ["POST /txn", true],
     ["POST /runs/{id}/retry", false],
