@@ -7,6 +7,7 @@ import { limits } from "../../src/support/limits.ts";
 import {
   errorResult,
   httpResult,
+  isFailure,
   tcpResult,
   thrownResult,
   timeoutResult,
@@ -15,6 +16,7 @@ import {
   type ActiveCheck,
 } from "../../src/services/checks/check-results.ts";
 import { isReservedHeader, targetFault, type Allowed } from "../../src/services/checks/check-target.ts";
+import { hasFlag } from "../config.ts";
 import { redirected } from "./check-redirects.ts";
 import type { RunControl } from "./check-attempts.ts";
 import type { CheckState } from "../../src/services/model.ts";
@@ -24,6 +26,17 @@ export async function runCheck(check: ActiveCheck, control: RunControl): Promise
   // The allowed targets may have changed since the check was registered.
   const refused = refusalOf(check, control.allowed);
   if (refused !== null) return refused;
+  const state = await runInTime(check, control);
+  // The request may have gone to another port, so its failure says nothing about the target (S7).
+  const mayLosePort =
+    check.kind === "http" && hasFlag("allow_custom_ports") === false && new URL(check.url).port !== "";
+  return mayLosePort && state !== null && isFailure(check, state) ? uncalledResult(check, lostPort) : state;
+}
+
+const lostPort =
+  'Cloudflare ignores the port of the URL. Add "allow_custom_ports" to the compatibility_flags of the Worker that runs Synod';
+
+async function runInTime(check: ActiveCheck, control: RunControl): Promise<CheckState | null> {
   // The timer of `AbortSignal.timeout` would outlast the run, and the runtime allows an object only 10,000 timers.
   const timeout = new AbortController();
   const cancelTimeout = control.after(check.timeoutMs, () => timeout.abort());
@@ -52,7 +65,9 @@ type HttpCheck = Extract<ActiveCheck, { kind: "http" }>;
 async function follow(check: HttpCheck, control: RunControl, signal: AbortSignal): Promise<CheckState | null> {
   let requested = check;
   for (let redirects = 0; ; redirects += 1) {
-    const response = await request(requested, signal);
+    const request = requestOf(requested, signal);
+    if (typeof request === "string") return uncalledResult(check, request);
+    const response = await fetch(request);
     const next = check.followsRedirects === true ? redirected(requested, response) : null;
     if (next === null) return httpResult(requested, response.status, response.statusText, await beginningOf(response));
     response.body?.cancel().catch(() => undefined);
@@ -64,11 +79,18 @@ async function follow(check: HttpCheck, control: RunControl, signal: AbortSignal
   }
 }
 
-async function request({ url, method, body, ...check }: HttpCheck, signal: AbortSignal): Promise<Response> {
-  const headers = new Headers({ "user-agent": "synod-check", accept: "text/plain, text/*, */*" });
-  for (const [name, value] of Object.entries(check.headers)) if (!isReservedHeader(name)) headers.set(name, value);
+/** @returns the reason if the runtime refuses to build the request, which is no failure of the target (S7). */
+function requestOf({ url, method, body, ...check }: HttpCheck, signal: AbortSignal): Request | string {
   const sent = body === "" ? {} : { body };
-  return fetch(url, { method, headers, ...sent, redirect: "manual", cache: "no-store", signal });
+  // Without this flag, the runtime throws at the option.
+  const uncached = hasFlag("cache_option_enabled") === false ? {} : ({ cache: "no-store" } as const);
+  try {
+    const headers = new Headers({ "user-agent": "synod-check", accept: "text/plain, text/*, */*" });
+    for (const [name, value] of Object.entries(check.headers)) if (!isReservedHeader(name)) headers.set(name, value);
+    return new Request(url, { method, headers, ...sent, ...uncached, redirect: "manual", signal });
+  } catch (error) {
+    return String(error);
+  }
 }
 
 /** Reads the start of the body. Cancels the rest, because an open body would occupy one of few connections. */

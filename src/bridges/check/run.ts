@@ -3,7 +3,7 @@ import { StringDecoder } from "node:string_decoder";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { limits } from "../../support/limits.ts";
-import { runChild } from "../../program/processes/child.ts";
+import { CannotStart, runChild } from "../../program/processes/child.ts";
 import { authorityOf, guarded, CheckRefusal } from "./addresses.ts";
 import { runGrpc } from "./grpc.ts";
 import { runHttp } from "./http.ts";
@@ -56,8 +56,15 @@ function titleOf(target: CheckTarget): string {
 
 const critical = (output: string): Result => ({ status: "critical", output });
 
+/** Whether this process could not run the check. That says nothing about the service, and must not remove it (S7). */
+function isOwnFault(error: unknown): error is Error {
+  if (error instanceof CheckRefusal || error instanceof CannotStart) return true;
+  const { code } = Object(error) as NodeJS.ErrnoException;
+  return code === "EMFILE" || code === "ERR_INVALID_CHAR";
+}
+
 function failureOf(error: unknown): Result {
-  if (error instanceof CheckRefusal) return { ...critical(error.message), isRefused: true };
+  if (isOwnFault(error)) return { ...critical(error.message), isRefused: true };
   // A host name with several addresses gives one error for each address.
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
   return critical(errors.map((one) => (one instanceof Error ? one.message : String(one))).join(", "));

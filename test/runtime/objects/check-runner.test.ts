@@ -1,5 +1,6 @@
 /** Runs single checks in the real runtime while its process stands still. */
-import { expect, inject, it, vi } from "vitest";
+import { expect, inject, it, onTestFinished, vi } from "vitest";
+import { isFailure } from "../../../src/services/checks/check-results.ts";
 import { checks } from "../../support/store/service-examples.ts";
 import { ObjectTimers, requestTimer } from "../../../workers/adapters/timers.ts";
 import { repeatAfterStalls } from "../../../workers/adapters/check-attempts.ts";
@@ -50,6 +51,28 @@ it("[S11] a run leaves no timer behind, because an object may have only 10,000",
   expect(await runCheck(check, { ...control, after })).toMatchObject({ status: "passing" });
   expect(after).toHaveBeenCalledExactlyOnceWith(check.timeoutMs, expect.any(Function));
   expect(cancel).toHaveBeenCalledOnce();
+});
+
+it.each([
+  [false, 200, "passing", false, "200"],
+  [false, 500, "critical", false, 'Add "allow_custom_ports"'],
+  [true, 500, "critical", true, "500"],
+])(
+  "[S7] with allow_custom_ports %s, the status %d at a port is %s, and a failure: %s",
+  async (has, code, status, fails, text) => {
+    const check = checkOf(await targetThat({ status: code }));
+    vi.stubGlobal("Cloudflare", { compatibilityFlags: { ...Cloudflare.compatibilityFlags, allow_custom_ports: has } });
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const state = await runCheck(check, control);
+    expect(state).toEqual({ status, output: expect.stringContaining(text) as string });
+    expect(state && isFailure(check, state)).toBe(fails);
+  },
+);
+
+it("[S7] a request that the runtime refuses to build is no failure of the target", async () => {
+  const check = { ...checkOf(await targetThat({ status: 200 })), method: "GET", body: "text" };
+  const state = await runCheck(check, control);
+  expect([state?.status, state && isFailure(check, state)]).toEqual(["critical", false]);
 });
 
 /** As if the process was suspended: nothing else runs in it. */

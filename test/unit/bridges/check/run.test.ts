@@ -56,6 +56,16 @@ it.each([http("/hang"), shell("sleep 600")])("ends a check of the kind $kind at 
   expect((await run(target, 0.05)).output).toContain("no answer within 0.05 s");
 });
 
+it.each<readonly [string, CheckTarget, true | undefined]>([
+  ["a missing program", { kind: "command", args: ["/no/such/program"] }, true],
+  ["a header that Node cannot send", http("/200", { headers: { "x-name": "Łukasz" } }), true],
+  ["a command that fails", shell("exit 2"), undefined],
+  ["the status 500", http("/500"), undefined],
+])("[S7] tells whether %s means that the check has not run", async (_, target, isRefused) => {
+  const result = await run(target);
+  expect([result.status, result.isRefused]).toEqual(["critical", isRefused]);
+});
+
 it("runs commands only if allowed, and without the token", async () => {
   expect(await run(shell("exit 0"), 60, false)).toMatchObject({ status: "critical", isRefused: true });
   vi.stubEnv("SYNOD_TOKEN", "secret");
