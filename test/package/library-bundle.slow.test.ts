@@ -1,9 +1,10 @@
 /** The built library: what a user reads in a console, and what a bundler keeps of it. */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { gzipSync } from "node:zlib";
+import { build, transform } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { bundleClient } from "../../scripts/package/bundles.ts";
 import { tapOption } from "../support/runtime-warnings/collector.ts";
@@ -47,4 +48,17 @@ it("leaves the client out of a bundle that uses only errors, operations and JSON
 it("leaves the limits of the server's other parts out of the pipeline", async () => {
   const { inputs } = await bundleClient("pipeline", directory);
   expect(Object.keys(inputs)).not.toContain("src/support/limits.ts");
+});
+
+it("has the sizes that docs/guides/web-page.md states, within a tenth", async () => {
+  await bundleClient("time", directory);
+  const codeOf = (name: string): string => readFileSync(join(directory, name), "utf8");
+  const minified = async (name: string): Promise<string> => (await transform(codeOf(name), { minify: true })).code;
+  const texts = [codeOf("index.js"), await minified("index.js"), await minified("time.js")];
+  const sizes = texts.map((text) => Math.round(gzipSync(text).length / 1000));
+
+  const guide = readFileSync(new URL("../../docs/guides/web-page.md", import.meta.url), "utf8");
+  const stated = guide.match(/\d+(?= kB)/g) ?? [];
+  const areClose = sizes.map((size, at) => Math.abs(Number(stated[at]) - size) <= size / 10);
+  expect(areClose, `write these sizes into the guide, in kB: ${sizes.join(", ")}`).toEqual([true, true, true]);
 });

@@ -1,4 +1,5 @@
 /** Reads the keys of a range page by page, all at the revision of the first page. */
+import { byteString } from "../../support/bytes.ts";
 import type { EntryJson, KeyPageJson, TxnResultJson } from "../json-types.ts";
 import { is } from "../arguments/options.ts";
 import {
@@ -84,7 +85,8 @@ export async function readRange(
 ): Promise<Listing> {
   if (!("prefix" in range)) {
     const { signal, timeoutMs } = options;
-    const keys = encodedRange(range, (bytes, what) => bytesFrom(bytes, what).toBase64());
+    // Older phones lack `toBase64`.
+    const keys = encodedRange(range, (bytes, what) => btoa(byteString(bytesFrom(bytes, what))));
     const get = { ...keys, keyEncoding: "base64", revision: options.revision };
     const query = queryOf(transport, options);
     const { revision, results } = await sendTxn(transport, readOnly(get), { signal, timeoutMs }, query);

@@ -9,6 +9,7 @@ import { Synod } from "../../../src/client/index.ts";
 import { blocksOf } from "../support/manual-page.ts";
 import { it, rootToken, violationsOf } from "./fixture.ts";
 import { leaveAndReturn, pageWithHistory, valueIn } from "./history.ts";
+import { asOnOldPhone, useOfLibrary } from "./old-phone.ts";
 import { projectWithPackage } from "./project.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -64,7 +65,7 @@ async function answer(page: Page, text: string): Promise<void> {
   await valueIn(page, `document.querySelector("input").value = "${text}"; document.querySelector("button").click()`);
 }
 
-it("the guide's quiz counts down through a jump of the clock and the back button, and refuses a late answer", async () => {
+it("the guide's quiz counts down through a jump of the clock and the back button, also on an old phone, and refuses a late answer", async () => {
   const project = await createQuiz();
   await whileServing(project, userEnvironment(project), async (served) => {
     const url = served.replace("localhost", "127.0.0.1");
@@ -98,6 +99,17 @@ it("the guide's quiz counts down through a jump of the clock and the back button
     await expectCountdown(page, closesAt);
     await answer(page, "42");
     await expect.poll(async () => textIn(page, "output")).toBe("Your answer counts.");
+
+    // A second visitor has an old phone.
+    const phone = await (await page.context().browser()?.newContext())?.newPage();
+    if (phone === undefined) throw new Error("the page has no browser");
+    await phone.addInitScript(asOnOldPhone);
+    await phone.goto(`${url}/quiz`);
+    await expectCountdown(phone, closesAt);
+    expect(await valueIn(phone, "[typeof URL.parse, typeof Temporal]")).toEqual(["undefined", "undefined"]);
+    await valueIn(phone, `${useOfLibrary(rootToken)}.catch(String).then((results) => (window.results = results))`);
+    await expect.poll(async () => valueIn(phone, "window.results")).not.toBeNull();
+    expect(await valueIn(phone, "results")).toEqual(["größer", "größer", 1, "größer", 200]);
 
     await synod.put("questions/1", question, { ttl: 1 });
     await expect.poll(async () => synod.get("questions/1")).toBeNull();
