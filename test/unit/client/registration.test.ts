@@ -156,6 +156,39 @@ describe("[S35] registration.update", () => {
     expect((await read())?.meta).toEqual({ scheme: "https", load: "2" });
   });
 
+  it("[S38] of the weight for passing makes a standby, which pick leaves out while its check warns", async () => {
+    const { registration, synod } = await withOperator({ checks: [{ kind: "plain", id: "disk", status: "warning" }] });
+    await synod.register("web", { ...place, instance: "web-2" });
+    await registration.update({ weights: { passing: 0 } });
+    const web = synod.service("web");
+    for (let picks = 0; picks < 40; picks += 1) expect((await web.pick()).instance).toBe("web-2");
+  });
+
+  it("[S8] after an expiry has lost an operator's weight, but not the maintenance", async () => {
+    let isFrozen = false;
+    const network: Network = async (_, send) => (isFrozen ? Promise.reject(new TypeError("fetch failed")) : send());
+    const { patch, read, synod } = await withOperator({ onState: () => undefined }, network);
+    await patch({ weights: { passing: 0 } });
+    await synod.service("web").maintenance("web-1", "a new disk");
+    isFrozen = true;
+    await vi.advanceTimersByTimeAsync(40_000);
+    expect(await read()).toBeNull();
+    isFrozen = false;
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(await read()).toMatchObject({ weights: { passing: 1 }, status: "critical" });
+  });
+
+  it.each([
+    ["a clean restart", "passing"],
+    ["a crash", "critical"],
+  ])("[S8] after %s in maintenance is %s", async (end, status) => {
+    const { registration, read, synod } = await withOperator({});
+    await synod.service("web").maintenance("web-1", "a new disk");
+    if (end === "a clean restart") await registration.release();
+    await synod.register("web", place);
+    expect(await read()).toMatchObject({ status });
+  });
+
   it("writes one weight, and registers again with both", async () => {
     const { registration, patch, read, synod } = await withOperator({});
     await patch({ weights: { warning: 0 } });

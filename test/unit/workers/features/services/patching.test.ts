@@ -98,6 +98,21 @@ describe("[S36] a patch", () => {
     expect((await patch({ port: 80, meta: { scheme: "http" } })).status).toBe(200);
   });
 
+  it.each(["https:", "HTTPS://"])("takes the scheme %s for TLS", async (scheme) => {
+    const { patch } = await registered({ address: "127.0.0.1", port: 1, ttl: 60, meta: { scheme } });
+    expect((await patch({ meta: null })).text).toContain("stop using TLS");
+  });
+
+  it("[S38] of one weight makes a standby for Consul's clients too, and can be undone", async () => {
+    const { gateway, patch } = await registered();
+    const weights = async (): Promise<unknown> =>
+      (await gateway.get<{ Service: { Weights: unknown } }[]>("/v1/health/service/web"))[0]?.Service.Weights;
+    await patch({ weights: { passing: 0 } });
+    expect(await weights()).toEqual({ Passing: 0, Warning: 0 });
+    await patch({ weights: { passing: 3 } });
+    expect(await weights()).toEqual({ Passing: 3, Warning: 2 });
+  });
+
   it("can remove all of meta, and shorten the ttl of an instance without an owner", async () => {
     const { gateway, patch, stored } = await registered();
     await gateway.send("PUT", path, { ...whole, port: 2, meta: { zone: "a" } }, json);
@@ -166,6 +181,15 @@ describe("[S36] a patch", () => {
     const names = Array.from({ length: 10 }, (_, at) => `name${at}`);
     await Promise.all(names.map(async (name) => patch({ meta: { [name]: "1" } })));
     expect(Object.keys((await stored()).meta)).toEqual([...names, "scheme", "zone"]);
+  });
+
+  it("among 60 concurrent writers takes effect, or else fails with 412 and changes nothing", async () => {
+    const { patch, stored } = await registered();
+    const names = Array.from({ length: 60 }, (_, at) => `name${at}`);
+    const responses = await Promise.all(names.map(async (name) => patch({ meta: { [name]: "1" } })));
+    const { meta } = await stored();
+    expect(responses.map(({ status }) => status)).toEqual(names.map((name) => (name in meta ? 200 : 412)));
+    expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([200, 412]));
   });
 
   it("that is repeated with its key does not undo a later one", async () => {
