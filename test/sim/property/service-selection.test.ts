@@ -83,7 +83,9 @@ describe("[S4] a lookup's result", () => {
     await fc.assert(
       fc.property(instances, filters, fc.uniqueArray(region, { minLength: 1 }), (all, asked, failover) => {
         const matches = select(all, lookup(asked)).instances.filter((one) => failover.includes(one.region));
-        const weighted = matches.filter(({ status, weights }) => status === "critical" || weights[status] > 0);
+        const weighted = matches.filter(
+          ({ status, weights }) => status === "critical" || (weights.passing > 0 && weights[status] > 0),
+        );
         const found = weighted.length > 0 ? weighted : matches;
         const first = failover.find((one) => found.some((instance) => instance.region === one));
         expect(names(select(all, lookup({ ...asked, failover })).instances)).toEqual(
@@ -136,7 +138,9 @@ describe("[S4] for every order", () => {
     await fc.assert(
       fc.property(instances, fc.nat(), (all, seed) => {
         const drawn = select(all, lookup({ order: { type: "weighted", seed } })).instances;
-        const weights = drawn.map(({ status, weights: of }) => (status === "critical" ? 0 : of[status]));
+        const weights = drawn.map(({ status, weights: of }) =>
+          status === "critical" || of.passing === 0 ? 0 : of[status],
+        );
         const first = weights.indexOf(0);
         if (first >= 0) expect(weights.slice(first).every((weight) => weight === 0)).toBe(true);
       }),
