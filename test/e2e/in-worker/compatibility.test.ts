@@ -51,7 +51,9 @@ function useApp(compatibilityDate: string, compatibilityFlags: readonly string[]
     const compatibility = { compatibilityDate, compatibilityFlags: [...compatibilityFlags] };
     miniflare = new Miniflare({
       ...convertV4MiniflareOptions({ ...app, ...compatibility, host: "127.0.0.1", port: 0, cf: false }),
-      handleStructuredLogs: ({ message }) => void (/TypeError|ReferenceError/.test(message) && errors.push(message)),
+      handleStructuredLogs: ({ message }) => {
+        if (/TypeError|ReferenceError/.test(message)) errors.push(message);
+      },
       telemetry: { enabled: false },
     });
     ({ origin } = await miniflare.ready);

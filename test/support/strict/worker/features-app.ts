@@ -8,7 +8,7 @@ export { Acceptor, Checker, Clock, Replica } from "../../../../workers/package.t
 export const Jobs = jobs(
   {
     double: async (job: RunningJob<number>) => 2 * job.data,
-    step: async (job: RunningJob) => void (await job.store.add("steps", 1)),
+    step: async (job: RunningJob) => job.store.add("steps", 1),
   },
   { workflows: { twice: { steps: { first: { queue: "step" }, second: { queue: "step", after: ["first"] } } } } },
 );
