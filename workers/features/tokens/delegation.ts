@@ -85,7 +85,16 @@ export async function requireWithin(
   const exists = (ns: string): boolean => (records[names.indexOf(ns)] ?? null) !== null;
   const excess = excessOf(holder, credential, settings, exists);
   if (excess === null) return;
-  throw auditRefusal(context, new Problem("forbidden", `${what} exceeds the token of this request: ${excess}`));
+  const detail = refusalOfOldSecret(credential, settings) ?? `${what} exceeds the token of this request: ${excess}`;
+  throw auditRefusal(context, new Problem("forbidden", detail));
+}
+
+/** A secret that a rotation has replaced ends before its token. @returns null unless that is why a change is refused. */
+function refusalOfOldSecret(credential: Credential, { expires }: TokenSettings): string | null {
+  const [{ token, secret }, ends] = [credential, endOf(credential)];
+  if (secret.exchanged !== undefined || !exceeds(expires, ends) || exceeds(expires, token.expires)) return null;
+  const cause = `the token ${token.name} was rotated, and its old secret cannot create, change or rotate a token that lasts beyond ${new Date(ends).toISOString()}`;
+  return `${cause}. Use the new secret. If that is lost, rotate ${token.name} with the root token`;
 }
 
 /**

@@ -232,6 +232,20 @@ describe("[Z16] a token with tokens:write", () => {
     }
   });
 
+  it("names the rotation if its old secret ends too early, and goes on with the new one", async () => {
+    const { synod, token, admin } = await delegated();
+    const rotation = { overlap: 60, replace: true, format: "synod" } as const;
+    const child = await synod.create(inside, admin);
+    const { secret } = await changes.rotateToken(synod.root, token.id, rotation, always);
+    for (const attempt of [
+      () => synod.create(inside, admin),
+      () => changes.rotateToken(admin, child.id, rotation, always),
+    ])
+      expect((await problemFrom(attempt)).message).toMatch(/was rotated, and its old secret.*Use the new secret/);
+    expect((await problemFrom(() => synod.create({ ...inside, expires: null }, admin))).message).toContain("exceeds");
+    await synod.create(inside, await synod.as(secret ?? ""));
+  });
+
   it("revokes one whose limits exceed its own", async () => {
     const { synod, admin } = await delegated();
     const { id } = await synod.create({ rules: [orders] });
