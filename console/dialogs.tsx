@@ -23,8 +23,10 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
   const [failure, setFailure] = useState<string | null>(null);
+  const [isChecking, setChecking] = useState(false);
   // The page behind this form has what the last token has read, so it stays hidden until the server accepts the new one.
   const submit = (valueOf: (name: string) => string): void => {
+    if (isChecking) return;
     // People paste the token with the header around it.
     const token = valueOf("token")
       .replace(/^\s*(authorization:\s*)?bearer\s/i, "")
@@ -33,10 +35,13 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
     if (!/^[!-~]+$/.test(token))
       return setFailure("an API token has only ASCII letters, digits and signs, and no space");
     setFailure("");
-    idOfToken(token).then(
-      (id) => signIn(token, id, remember),
-      (error: Error) => setFailure(withTokenHint(error.message, "")),
-    );
+    setChecking(true);
+    void idOfToken(token)
+      .then(
+        (id) => signIn(token, id, remember),
+        (error: Error) => setFailure(withTokenHint(error.message, "")),
+      )
+      .finally(() => setChecking(false));
   };
   const reason = failure ?? refusal;
   return (
@@ -64,7 +69,9 @@ export function SignIn({ brand, refusal }: { readonly brand: VNode; readonly ref
             Remember it after the last tab is closed
           </label>
         )}
-        <button class="primary">Sign in</button>
+        <button class="primary" aria-disabled={isChecking}>
+          {isChecking ? "Signing in…" : "Sign in"}
+        </button>
       </Form>
     </main>
   );

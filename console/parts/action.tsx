@@ -22,7 +22,7 @@ interface Step extends Intent {
   readonly form?: {
     readonly fields: VNode;
     /** @returns the body, or what is wrong with the input. */
-    readonly bodyOf: (field: (name: string) => string) => Body | string;
+    readonly bodyOf: (field: (name: string) => string, doubtedBodies: readonly string[]) => Body | string;
   };
   readonly after?: () => void;
   readonly kind?: "primary" | "danger";
@@ -66,11 +66,22 @@ function closeAll(): void {
 
 for (const state of [address, session]) state.listen(closeAll);
 
-async function perform({ step, id, failure }: Prompt, body: Body = {}): Promise<void> {
+/** The bodies of a dialog's attempts that may have been applied. The user may have edited the form between them. */
+function doubtedBodiesOf({ failure }: Prompt): readonly string[] {
+  if (failure?.error.outcome !== "unknown") return [];
+  const { doubtedBodies = [], request } = failure.intent;
+  return typeof request.body === "string" ? [...new Set([...doubtedBodies, request.body])] : doubtedBodies;
+}
+
+async function perform(prompt: Prompt, body: Body = {}): Promise<void> {
+  const { step, id, failure } = prompt;
   if (progress.value.sending.includes(id)) return;
   progress.update({ sending: [...progress.value.sending, id] });
   const from = [address.value, session.value];
-  const result = await attempt({ ...step, request: { ...step.request, ...body } }, failure);
+  const result = await attempt(
+    { ...step, request: { ...step.request, ...body }, doubtedBodies: doubtedBodiesOf(prompt) },
+    failure,
+  );
   progress.update({ sending: progress.value.sending.filter((other) => other !== id) });
 
   const isInView = from[0] === address.value && from[1] === session.value;
@@ -116,7 +127,7 @@ function OpenDialog({ prompt, isSending }: { readonly prompt: Prompt; readonly i
   // The user can correct a form that the server has refused.
   const maySend = failure === null || mayRepeat(error) || foundChange(error) || step.form !== undefined;
   const submit = (field: (name: string) => string): void => {
-    const body = step.form?.bodyOf(field);
+    const body = step.form?.bodyOf(field, doubtedBodiesOf(prompt));
     if (typeof body === "string") return setMistake(body);
     setMistake(null);
     void perform(prompt, body);

@@ -15,7 +15,7 @@ import { write, type Write } from "../state/writes.ts";
 import { announce } from "./announcer.tsx";
 import { Icon } from "./icon.tsx";
 import { Code } from "./inline.tsx";
-import { Problem } from "./problem.tsx";
+import { Problem, type Wording } from "./problem.tsx";
 
 export interface Intent extends Write {
   /** The label of the button. */
@@ -26,6 +26,10 @@ export interface Intent extends Write {
   readonly done: string | ((response: unknown) => string);
   /** The response has the only copy of a token's secret. */
   readonly returnsSecret?: true;
+  /** Runs after the success, wherever the user is by then. */
+  readonly onResponse?: (response: unknown) => void;
+  /** Replaces words of the server that do not fit the form. */
+  readonly wordingOf?: (error: SynodError) => Wording | undefined;
   /** What the user can do after a failure. */
   readonly adviceFor?: (error: SynodError) => ComponentChildren;
 }
@@ -48,6 +52,7 @@ export async function attempt(intent: Intent, shown: Failure | null): Promise<Re
   if (intent.returnsSecret === true) void showSecretOf(sent);
   return sent.then(
     (response) => {
+      intent.onResponse?.(response);
       announce(`${intent.subject}: ${typeof intent.done === "string" ? intent.done : intent.done(response)}`);
       return { response };
     },
@@ -84,7 +89,7 @@ export function keepIfUnknown(failure: Failure | null): void {
 }
 
 export const FailureNotice = ({ of: { intent, error } }: { readonly of: Failure }): VNode => (
-  <Problem error={error} isWrite advice={intent.adviceFor?.(error)} />
+  <Problem error={error} isWrite wording={intent.wordingOf?.(error)} advice={intent.adviceFor?.(error)} />
 );
 
 /** Names the namespace, unless the write concerns none. */
@@ -123,6 +128,7 @@ export function Notices(): VNode {
           error={failure.error}
           isWrite
           title={[verdictOf(failure), ": ", <Subject {...failure} />]}
+          wording={failure.intent.wordingOf?.(failure.error)}
           advice={failure.intent.adviceFor?.(failure.error)}
           close={() => notices.update({ failures: notices.value.failures.filter((one) => one !== failure) })}
         />

@@ -33,6 +33,11 @@ const outcomes = {
   applied: "The change was applied.",
 };
 
+export interface Wording {
+  readonly title?: string;
+  readonly message: string;
+}
+
 interface Props {
   readonly error: SynodError;
   readonly isWrite?: boolean;
@@ -40,12 +45,13 @@ interface Props {
   readonly at?: number | undefined;
   /** Replaces the title, and the sentence about a write's outcome. */
   readonly title?: ComponentChildren;
+  readonly wording?: Wording | undefined;
   readonly advice?: ComponentChildren;
   readonly retry?: (() => void) | undefined;
   readonly close?: () => void;
 }
 
-export function Problem({ error, isWrite = false, at, title, advice, retry, close }: Props): VNode {
+export function Problem({ error, isWrite = false, at, title, wording, advice, retry, close }: Props): VNode {
   const { status, code, outcome = "not-applied" } = error;
   const isFinal = status === 403 || status === 404;
   // An earlier request of the same user may have created the token.
@@ -54,9 +60,9 @@ export function Problem({ error, isWrite = false, at, title, advice, retry, clos
     <div class={`notice problem ${isFinal ? "off" : "bad"}`} role={isWrite ? "alert" : undefined}>
       <Icon name={status === 403 ? "lock" : isFinal ? "off" : "bad"} />
       <div>
-        <strong>{title ?? titleOf(error, isWrite)}</strong>
+        <strong>{title ?? wording?.title ?? titleOf(error, isWrite)}</strong>
         <p>
-          {messageOf(error)}. {hasOutcome && title === undefined && outcomes[outcome]}
+          {wording?.message ?? messageOf(error)}. {hasOutcome && title === undefined && outcomes[outcome]}
         </p>
         {Boolean(advice) && <p>{advice}</p>}
         {at !== undefined && (

@@ -10,15 +10,18 @@ import { session } from "./settings.ts";
 import { Shared, useShared } from "./shared.ts";
 
 interface Own {
-  /** Null: the page uses no token, or its name is not known yet. */
+  /** Null: the page uses no token, or does not know it yet. */
+  readonly id: string | null;
   readonly name: string | null;
   /** Null: the token may do everything, or its rules are not known yet. */
   readonly rules: readonly Rule[] | null;
 }
 
-const own = new Shared<Own>({ name: null, rules: null });
+const own = new Shared<Own>({ id: null, name: null, rules: null });
 
 export const useTokenName = (): string | null => useShared(own).name;
+
+export const useTokenId = (): string | null => useShared(own).id;
 
 /** Why the token may not use some buttons of the current view, and all buttons about which the server was asked. */
 const refusals = new Shared<{ readonly of: ReadonlyMap<string, string> }>({ of: new Map() });
@@ -36,7 +39,7 @@ export function followAccess(): void {
     const { token, refusal } = session.value;
     if (token === loadedFor || refusal !== null) return;
     loadedFor = token;
-    own.update({ name: null, rules: null });
+    own.update({ id: null, name: null, rules: null });
     forgetRefusals();
     // After a failure the view reports its own error, and the next view tries again.
     loadRules(token).catch(() => (loadedFor = undefined));
@@ -50,7 +53,7 @@ export function followAccess(): void {
 async function loadRules(token: string | null): Promise<void> {
   const self = await send<CurrentTokenJson>({ method: "GET", path: "/tokens/self" });
   if (session.value.token !== token) return;
-  if (token !== null || !self.open) own.update({ name: self.name });
+  if (token !== null || !self.open) own.update({ id: self.id, name: self.name });
   if (self.root) return;
   const rules = self.rules as readonly Rule[];
   own.update({ rules });

@@ -18,6 +18,8 @@ type Message =
   /** Asks the other tabs for their token. */
   | { readonly type: "ask" }
   | { readonly type: "offer"; readonly token: string; readonly mark: string | null }
+  /** A rotation has replaced the secret of the token that is signed in. */
+  | { readonly type: "rotated"; readonly token: string; readonly mark: string | null }
   /** Stands in for the event of a new mark, in a browser that refuses storage. */
   | { readonly type: "end" };
 
@@ -80,6 +82,7 @@ function receive({ data }: MessageEvent<Message>): void {
   if (data.type === "end") followOtherTab(true);
   else if (data.type === "ask" && isSignedIn) post({ type: "offer", token, mark: ownMark });
   else if (data.type === "offer" && !isSignedIn && !sharesOrigin && data.mark === ownMark) adopt(data.token);
+  else if (data.type === "rotated" && !sharesOrigin && data.mark === ownMark) adopt(data.token);
 }
 
 /**
@@ -92,6 +95,17 @@ export function signIn(token: string, id: string, remember: boolean): void {
   if (ownMark?.endsWith(` ${id}`) !== true) writeMark(id);
   adopt(token);
   post({ type: "offer", token, mark: ownMark });
+}
+
+/**
+ * Continues with the new secret of the token that is signed in, because the old one ends, and cannot manage tokens until
+ * then. Does nothing if the user has signed out, or has signed in with another secret, while the rotation was under way.
+ */
+export function replaceSecret(old: string, token: string): void {
+  if (currentToken() !== old) return;
+  if (load("localStorage", "token") !== null) save("localStorage", "token", token);
+  adopt(token);
+  post({ type: "rotated", token, mark: ownMark });
 }
 
 export function signOut(): void {

@@ -7,10 +7,11 @@ import { Empty, Facts, Loaded, Panel } from "../parts/panel.tsx";
 import { ListPanel } from "../parts/table.tsx";
 import { View } from "../parts/view.tsx";
 import { go, linkTo } from "../state/address.ts";
-import { countText, durationText, exactDurationText } from "../state/format.ts";
+import { countText, durationText, exactDurationText, plural } from "../state/format.ts";
 import { nameOf, path, type Name } from "../state/names.ts";
 import { useList, usePages } from "../state/lists.ts";
 import { useJson } from "../state/resource.ts";
+import type { Check } from "../state/writes.ts";
 
 /** The API lists at most this many keys of a lease, and does not count the others. */
 const listedKeys = 10_000;
@@ -21,6 +22,8 @@ const remainingOf = ({ ttl, remaining }: Pick<LeaseJson, "ttl" | "remaining">): 
     {durationText(remaining)}
   </span>
 );
+
+const idOfKey = ({ key, keyEncoding }: NonNullable<LeaseJson["keys"]>[number]): string => `${keyEncoding} ${key}`;
 
 export function Leases(): VNode {
   const list = useList("/leases", { limit: 500 }, ({ leases }: LeasePageJson) => leases);
@@ -48,12 +51,22 @@ export function Lease({ name }: { readonly name: Name }): VNode {
   const list = usePages({ data: keys }, 500, ({ key }) => key);
   const isCut = keys.length >= listedKeys;
   const count = `${isCut ? "at least " : ""}${countText(keys.length)}`;
+  async function findChange({ find, isInsisting }: Check): Promise<string | null> {
+    if (isInsisting) return null;
+    const seen = new Set(keys.map(idOfKey));
+    const now = await find<LeaseJson>(path`/leases/${name}?keys=true`);
+    const added = now?.keys?.filter((one) => !seen.has(idOfKey(one))) ?? [];
+    return added.length === 0
+      ? null
+      : `the lease has got ${plural(added.length, "further key")}, such as ${added[0]?.key}`;
+  }
   const revoke = lease.data !== undefined && (
     <Action
       label="Revoke"
       subject={name.text}
       kind="danger"
       request={{ method: "DELETE", path: path`/leases/${name}` }}
+      findChange={findChange}
       question={`Revoke lease ${name.text}, and delete all keys tied to it (${count} at present)?`}
       done="The lease is revoked"
       after={() => go(linkTo("leases"))}
@@ -72,7 +85,7 @@ export function Lease({ name }: { readonly name: Name }): VNode {
           list={list}
           empty={<Empty>No key is tied to this lease.</Empty>}
           textOf={({ key }) => key}
-          idOf={({ key, keyEncoding }) => `${keyEncoding} ${key}`}
+          idOf={idOfKey}
           columns={[
             [
               "Key",

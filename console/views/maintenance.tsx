@@ -21,6 +21,8 @@ const reasonOf = ({ checks }: InstanceJson): string | undefined =>
 /** The lookup that callers make. Two instances are enough to tell whether one is the last. */
 export const healthyPath = (service: Name): string => `${path`/services/${service}`}?limit=2`;
 
+const ownReason = "Started in the console";
+
 const lastOne = "it is the last healthy instance, so lookups will find none";
 
 export function Maintenance({ service, instance: seen, healthy }: Props): VNode {
@@ -32,9 +34,10 @@ export function Maintenance({ service, instance: seen, healthy }: Props): VNode 
   async function findChange({ get, mayBeOwn }: Check): Promise<string | null> {
     const now = await get<InstanceJson>(at);
     const mayHaveBecomeLast = reasonOf(seen) === undefined && !isLast && now.status !== "critical";
+    const isOwnResult = mayBeOwn && reasonOf(now) === (reasonOf(seen) === undefined ? ownReason : undefined);
     const changes = [
       now.createRevision !== seen.createRevision && "the instance has registered again",
-      !mayBeOwn && reasonOf(now) !== reasonOf(seen) && "someone else has changed its maintenance",
+      !isOwnResult && reasonOf(now) !== reasonOf(seen) && "someone else has changed its maintenance",
       mayHaveBecomeLast && (await get<LookupJson>(healthyPath(service))).instances.length === 1 && lastOne,
     ];
     return changes.filter(Boolean).join(", and ") || null;
@@ -45,7 +48,7 @@ export function Maintenance({ service, instance: seen, healthy }: Props): VNode 
       label="Start maintenance"
       subject={instance}
       {...(isLast && { kind: "danger" })}
-      request={{ method: "PUT", path: `${at}/maintenance`, ...jsonBody({ reason: "Started in the console" }) }}
+      request={{ method: "PUT", path: `${at}/maintenance`, ...jsonBody({ reason: ownReason }) }}
       findChange={findChange}
       question={
         <>

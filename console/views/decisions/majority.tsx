@@ -16,6 +16,22 @@ export function useRegions(): readonly AcceptorStatusJson[] {
   return useResource(`regions ${mayRead}`, load, Infinity).data?.acceptors ?? [];
 }
 
+/** Names the regions that do not answer now. Says nothing if the API token may not read them. */
+export function SilentRegions({ namespace }: { readonly namespace: string }): VNode | null {
+  const { data } = useResource(
+    namespace,
+    async (signal) => send<StatusJson>({ method: "GET", path: "/status", namespace }, signal),
+    Infinity,
+  );
+  const silent = data?.acceptors.filter(({ reachable }) => !reachable).map(({ region }) => region) ?? [];
+  if (silent.length === 0) return null;
+  return (
+    <strong>
+      {new Intl.ListFormat("en").format(silent)} {silent.length === 1 ? "does" : "do"} not answer.{" "}
+    </strong>
+  );
+}
+
 interface Props {
   /** The regions whose votes the server has seen. */
   readonly voters: readonly string[];

@@ -1,6 +1,7 @@
 /** The form that proposes a value for a decision, and explains the result. */
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { SynodError } from "../../../src/client/error.ts";
 import type { DecisionJson } from "../../../src/client/json-types.ts";
 import { decodeValue } from "../../../src/client/keys/encoding.ts";
 import { Form, OuterSpaces } from "../../parts/controls.tsx";
@@ -9,11 +10,11 @@ import { Code } from "../../parts/inline.tsx";
 import { FailureNotice, useWriter } from "../../parts/outcomes.tsx";
 import { previewOf } from "../../parts/value.tsx";
 import { useRules } from "../../state/access.ts";
-import { linkTo } from "../../state/address.ts";
+import { address, linkTo } from "../../state/address.ts";
 import { useDraft } from "../../state/drafts.ts";
 import { countText } from "../../state/format.ts";
 import { path, utf8In } from "../../state/names.ts";
-import { Majority, useRegions } from "./majority.tsx";
+import { Majority, SilentRegions, useRegions } from "./majority.tsx";
 import { RegionSwitches } from "./switches.tsx";
 
 interface Result {
@@ -26,6 +27,12 @@ interface Result {
 export const ChosenValue = ({ of: { value, encoding } }: { readonly of: DecisionJson }): VNode => (
   <Code of={previewOf(decodeValue(value, encoding))} />
 );
+
+function adviceFor({ code, outcome }: SynodError, namespace: string): ComponentChildren {
+  const again = outcome === "unknown" && "Propose the same value again to learn whether it has won.";
+  const lacksRegions = code === "no-quorum" || code === "founding-incomplete";
+  return lacksRegions ? [<SilentRegions namespace={namespace} />, again] : again;
+}
 
 /** @param first the texts with which the fields begin. */
 export function Proposal(first: { readonly id: string; readonly value?: string }): VNode {
@@ -51,13 +58,13 @@ export function Proposal(first: { readonly id: string; readonly value?: string }
 
   async function propose(): Promise<void> {
     setResult(null);
-    const sentAt = performance.now();
+    const [sentAt, { namespace }] = [performance.now(), address.value];
     const sent = await submit({
       label: "Propose",
       subject: id,
       request: { method: "PUT", path: path`/decisions/${id}`, body: value },
       done: (json) => verdictOf({ decision: json as DecisionJson, proposed: value }).headline,
-      adviceFor: ({ outcome }) => outcome === "unknown" && "Propose the same value again to learn whether it has won.",
+      adviceFor: (error) => adviceFor(error, namespace),
     });
     if (sent === null || "failure" in sent) return;
     setResult({

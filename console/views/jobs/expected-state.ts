@@ -3,10 +3,18 @@ import type { JobJson } from "../../../src/client/json-types.ts";
 import { path } from "../../state/names.ts";
 import type { Write } from "../../state/writes.ts";
 
+type State = JobJson["state"];
+
+/** The states to which each kind of write leads. After a lost response, they are no reason to ask again. */
+const results: Readonly<Record<"cancel" | "start", readonly State[]>> = {
+  cancel: ["cancelling", "cancelled"],
+  start: ["waiting", "running", "done"],
+};
+
 export const unlessStillIn =
-  (seen: JobJson["state"], id: string): Write["findChange"] =>
+  (seen: State, id: string, write: keyof typeof results): Write["findChange"] =>
   async ({ get, mayBeOwn }) => {
-    if (mayBeOwn) return null;
     const { state } = await get<JobJson>(path`/jobs/${id}`);
-    return state === seen ? null : `the job was ${seen}, and is now ${state}`;
+    const isExpected = state === seen || (mayBeOwn && results[write].includes(state));
+    return isExpected ? null : `the job was ${seen}, and is now ${state}`;
   };

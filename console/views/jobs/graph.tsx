@@ -6,7 +6,7 @@ import { Icon } from "../../parts/icon.tsx";
 import { toneOf } from "../../parts/inline.tsx";
 import { shortened } from "../../parts/value.tsx";
 import { layOut, type Place } from "./layout.ts";
-import { cleanUpKindOf, kindOf, needsOf, progressOf } from "./steps.ts";
+import { cleanUpKindOf, kindOf, linesOfName, needsOf, progressOf } from "./steps.ts";
 
 interface Props {
   readonly steps: Readonly<Record<string, StepJson>>;
@@ -16,12 +16,15 @@ interface Props {
 }
 
 /** In pixels. */
-const [width, margin, layerGap, nodeGap, barWidth] = [156, 16, 44, 16, 132];
+const [leastWidth, padding, margin, layerGap, nodeGap, lineHeight] = [156, 12, 16, 44, 16, 17];
+/** The room for one character of a step's name, and of its other texts, in pixels. */
+const [nameCharacterWidth, characterWidth] = [8.5, 6.25];
+/** The boxes grow with the longest name, up to this many characters. A longer name gets further lines. */
+const lineCharacters = 24;
 /** The graph shrinks to fit, but not below this scale, where text gets hard to read. Then it scrolls instead. */
 const leastScale = 0.8;
 /** A longer text of progress is condensed, so that it stays inside its box. */
 const progressCharacters = 17;
-const condensed = { textLength: 116, lengthAdjust: "spacingAndGlyphs" };
 
 function useWidth() {
   const frame = useRef<HTMLDivElement>(null);
@@ -41,7 +44,12 @@ export function Graph({ steps, run, chosen, linkOf }: Props): VNode {
     return layOut(new Map(entries.map(([name, step]) => [name, needsOf(step)])), handlers);
   }, [JSON.stringify(steps)]);
   const { frame, room } = useWidth();
-  const height = run === undefined ? 54 : 84;
+  const names = Object.keys(steps).map((name) => linesOfName(name, lineCharacters));
+  const longestLine = Math.max(0, ...names.flat().map((line) => line.length));
+  const width = Math.max(leastWidth, Math.ceil(longestLine * nameCharacterWidth) + 2 * padding);
+  const barWidth = width - 2 * padding;
+  const furtherLinesHeight = (Math.max(1, ...names.map((lines) => lines.length)) - 1) * lineHeight;
+  const height = (run === undefined ? 54 : 84) + furtherLinesHeight;
   const lengthOf = (count: number, size: number, gap: number): number => count * (size + gap) - gap + 2 * margin;
   const [wide, narrow] = [lengthOf(layers, width, layerGap), lengthOf(breadth, width, nodeGap)];
   const isAcross = wide * leastScale <= room || wide <= narrow;
@@ -87,32 +95,46 @@ export function Graph({ steps, run, chosen, linkOf }: Props): VNode {
         transform={`translate(${point(place, 0, -side / 2)})`}
       >
         <rect class="box" width={width} height={height} rx="8" />
-        <text class="name" x="12" y="23">
-          {shortened(name, 15)}
+        <text class="name">
+          {linesOfName(name, lineCharacters).map((line, at) => (
+            <tspan x="12" y={23 + at * lineHeight}>
+              {line}
+            </tspan>
+          ))}
         </text>
-        <text x="12" y="41">
-          {shortened(kind, 21)}
-        </text>
-        {progress !== undefined && (
-          <>
-            <g transform="translate(12 48)">
-              <Icon name={tone} />
-            </g>
-            <text class="progress" x="33" y="60" {...(progress.text.length > progressCharacters && condensed)}>
-              {shortened(progress.text, 22)}
-            </text>
-            <rect class="track" x="12" y="70" width={barWidth} height="4" rx="2" />
-            <rect class="fill" x="12" y="70" width={barWidth * progress.done} height="4" rx="2" />
-            <rect
-              class="fill bad"
-              x={12 + barWidth * progress.done}
-              y="70"
-              width={barWidth * progress.failed}
-              height="4"
-              rx="2"
-            />
-          </>
-        )}
+        <g transform={`translate(0 ${furtherLinesHeight})`}>
+          <text x="12" y="41">
+            {shortened(kind, Math.floor(barWidth / characterWidth))}
+          </text>
+          {progress !== undefined && (
+            <>
+              <g transform="translate(12 48)">
+                <Icon name={tone} />
+              </g>
+              <text
+                class="progress"
+                x="33"
+                y="60"
+                {...(progress.text.length > progressCharacters && {
+                  textLength: Math.min(barWidth - 16, progress.text.length * characterWidth),
+                  lengthAdjust: "spacingAndGlyphs",
+                })}
+              >
+                {shortened(progress.text, 23)}
+              </text>
+              <rect class="track" x="12" y="70" width={barWidth} height="4" rx="2" />
+              <rect class="fill" x="12" y="70" width={barWidth * progress.done} height="4" rx="2" />
+              <rect
+                class="fill bad"
+                x={12 + barWidth * progress.done}
+                y="70"
+                width={barWidth * progress.failed}
+                height="4"
+                rx="2"
+              />
+            </>
+          )}
+        </g>
       </g>
     );
     if (linkOf === undefined)

@@ -1,6 +1,6 @@
 /** One job: its state, its attempts, its data and its result. */
 import type { VNode } from "preact";
-import type { JobChangedJson, JobJson } from "../../../src/client/json-types.ts";
+import type { JobChangedJson, JobJson, RunJson } from "../../../src/client/json-types.ts";
 import { Action } from "../../parts/action.tsx";
 import { Copy } from "../../parts/controls.tsx";
 import { Code, Meter, State, Time } from "../../parts/inline.tsx";
@@ -12,6 +12,7 @@ import { path, type Name } from "../../state/names.ts";
 import { useJson } from "../../state/resource.ts";
 import { Attempts } from "./attempts.tsx";
 import { cancellationText, restartText } from "./confirmations.ts";
+import { effectOfCancelledJob } from "./effects.ts";
 import { unlessStillIn } from "./expected-state.ts";
 import { WaitingNotice } from "./waiting.tsx";
 
@@ -22,6 +23,16 @@ export const progressOf = (progress: number): VNode => (
     {Math.round(100 * progress)} %
   </span>
 );
+
+/** Loads the run only once the dialog is open. The sentence depends on its definition, which never changes. */
+function EffectOnRun({ run, step }: { readonly run: string; readonly step: string }): VNode {
+  const { data } = useJson<RunJson>(`${path`/runs/${run}`}?definition=true`, Infinity);
+  return (
+    <>
+      It belongs to the run {run}. <strong>{effectOfCancelledJob(data, step)}</strong>
+    </>
+  );
+}
 
 export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" | "run" | "step"> }): VNode | null {
   const { id, state, run, step } = job;
@@ -34,8 +45,12 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
         subject={id}
         kind="danger"
         request={request}
-        findChange={unlessStillIn(state, id)}
-        question={`Cancel the job ${id}?`}
+        findChange={unlessStillIn(state, id, "cancel")}
+        question={
+          <>
+            Cancel the job {id}? {run !== undefined && step !== undefined && <EffectOnRun run={run} step={step} />}
+          </>
+        }
         done={(json) => cancellationText("job", (json as JobChangedJson).state)}
       />
     );
@@ -46,7 +61,7 @@ export function JobAction({ job }: { readonly job: Pick<JobJson, "id" | "state" 
         label="Retry"
         subject={id}
         request={{ method: "POST", path: path`/jobs/${id}/retry` }}
-        findChange={unlessStillIn(state, id)}
+        findChange={unlessStillIn(state, id, "start")}
         done={(json) => restartText(json as JobChangedJson, "will run again")}
       />
     );
@@ -68,6 +83,10 @@ export const JsonPanel = ({ title, of }: { readonly title: string; readonly of: 
   );
 
 export const timeIfAny = (at: number | undefined): VNode | undefined => (at === undefined ? at : <Time at={at} />);
+
+/** A retry sets `createdAt` to its own time, and keeps the earlier errors and attempts. */
+const wasRetried = ({ createdAt, errors = [], history = [] }: JobJson): boolean =>
+  errors.some(({ at }) => at < createdAt) || history.some(({ endedAt = Infinity }) => endedAt < createdAt);
 
 export function Job({ name }: { readonly name: Name }): VNode {
   const job = useJson<JobJson>(path`/jobs/${name}`, 2_000);
@@ -97,7 +116,7 @@ export function Job({ name }: { readonly name: Name }): VNode {
                 Key: json.key && <Code of={json.key} />,
                 Group: json.group && <Code of={json.group} />,
                 Run: json.run && <Code of={json.run} href={linkTo("runs", json.run, { step: json.step })} />,
-                Added: <Time at={json.createdAt} />,
+                [wasRetried(json) ? "Retried" : "Added"]: <Time at={json.createdAt} />,
                 Ready: timeIfAny(json.readyAt),
                 Ended: timeIfAny(json.endedAt),
               }}

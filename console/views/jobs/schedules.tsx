@@ -7,7 +7,7 @@ import { Badge, Code, Count, Muted, State, Time, timeForms } from "../../parts/i
 import { Empty, Facts, Loaded, Panel } from "../../parts/panel.tsx";
 import { ListPanel, Table } from "../../parts/table.tsx";
 import { View } from "../../parts/view.tsx";
-import { linkTo } from "../../state/address.ts";
+import { go, linkTo } from "../../state/address.ts";
 import { capitalized, countText, exactDurationText } from "../../state/format.ts";
 import { path, type Name } from "../../state/names.ts";
 import { useList } from "../../state/lists.ts";
@@ -98,6 +98,26 @@ export function Schedules(): VNode {
   );
 }
 
+/** Offered only for a schedule whose workflow was deleted. */
+function DeleteSchedule({ name }: { readonly name: Name }): VNode {
+  const at = path`/schedules/${name}`;
+  return (
+    <Action
+      label="Delete schedule"
+      subject={name.text}
+      kind="danger"
+      request={{ method: "DELETE", path: at }}
+      findChange={async ({ find }) => {
+        const now = await find<ScheduleJson>(at);
+        return now === null || now.lacksWorkflow ? null : "the schedule works again";
+      }}
+      question={`Delete the schedule ${name.text}, with its times and its input? The runs that it has started go on.`}
+      done="The schedule is deleted"
+      after={() => go(linkTo("schedules"))}
+    />
+  );
+}
+
 export function Schedule({ name }: { readonly name: Name }): VNode {
   const at = path`/schedules/${name}`;
   const schedule = useJson<ScheduleJson>(at);
@@ -110,7 +130,7 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
         request={{ method: "POST", path: `${at}/${data.paused ? "resume" : "pause"}` }}
         done={data.paused ? "The schedule is resumed" : "The schedule is paused"}
       />
-      <StartNow of={data} />
+      {data.lacksWorkflow ? <DeleteSchedule name={name} /> : <StartNow of={data} />}
     </>
   );
   return (
@@ -151,7 +171,7 @@ export function Schedule({ name }: { readonly name: Name }): VNode {
           )}
         </Loaded>
       </Panel>
-      {data !== undefined && data.next.length > 0 && (
+      {data !== undefined && data.next.length > 0 && !data.lacksWorkflow && (
         <Panel
           title="Planned times"
           tools={

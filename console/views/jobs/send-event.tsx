@@ -5,6 +5,7 @@ import { Action } from "../../parts/action.tsx";
 import { Code } from "../../parts/inline.tsx";
 import type { Body } from "../../state/api.ts";
 import { path } from "../../state/names.ts";
+import { changeBeforeEvent } from "./effects.ts";
 import { readersOf } from "./steps.ts";
 
 /** An empty field is a mistake, because a run takes an event only once, and a condition reads `null` as "no". */
@@ -44,6 +45,9 @@ export function SendEvent({ run, step }: { readonly run: RunJson; readonly step:
       subject={run.id}
       request={{ method: "POST", path: path`/runs/${run.id}/events/${event}` }}
       form={{ fields, bodyOf: (field) => bodyOf(field("data").trim()) }}
+      findChange={async ({ get, mayBeOwn }) =>
+        changeBeforeEvent(run, await get<RunJson>(path`/runs/${run.id}`), step, mayBeOwn)
+      }
       done="The event is sent"
     />
   );

@@ -63,7 +63,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
             label="Try now"
             subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/retry` }}
-            findChange={unlessStillIn("waiting", job)}
+            findChange={unlessStillIn("waiting", job, "start")}
             done={(json) => restartText(json as JobChangedJson, "is ready")}
           />
         )}
@@ -72,7 +72,7 @@ export function WaitingNotice({ of, tools }: Props & { readonly tools?: Componen
             label="Run now"
             subject={job}
             request={{ method: "POST", path: path`/jobs/${job}/promote` }}
-            findChange={unlessStillIn("waiting", job)}
+            findChange={unlessStillIn("waiting", job, "start")}
             question={`Run the job ${job} now?`}
             done={(json) => restartText(json as JobChangedJson, "starts as soon as it can")}
           />

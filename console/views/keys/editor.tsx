@@ -43,6 +43,8 @@ function bytesOf(draft: Draft): Uint8Array | null {
 /** The key is no longer as the user has seen it. A key goes with its lease. */
 const conflictCodes: readonly string[] = ["precondition-failed", "lease-not-found"];
 
+const nameIsTaken = { title: "The name is taken", message: "A key with this name exists already" };
+
 const looksLikeJson = (draft: Draft): boolean => draft.form === "text" && /^\s*[{[]/.test(draft.text);
 
 /** An edit that is not saved. */
@@ -83,7 +85,13 @@ export function Editor({ name, over, saved, cancel, children }: Props): VNode {
     setMistake(bytes === null ? invalid("the value must have two hexadecimal digits for each byte") : null);
     if (bytes === null) return;
     const request = putRequest(name, bytes, seen);
-    const sent = await submit({ label: "Save", subject: name.text, request, done: "The value is saved" });
+    const sent = await submit({
+      label: "Save",
+      subject: name.text,
+      request,
+      done: "The value is saved",
+      wordingOf: ({ code }) => (seen === null && code === "precondition-failed" ? nameIsTaken : undefined),
+    });
     if (sent === null) return;
     if (!("failure" in sent)) {
       dropSaved();

@@ -12,6 +12,7 @@ import { View } from "../../parts/view.tsx";
 import { address, go, linkTo } from "../../state/address.ts";
 import { jsonBody } from "../../state/api.ts";
 import { useDraft } from "../../state/drafts.ts";
+import { inFormWords } from "./form-words.ts";
 
 interface Draft {
   readonly ns: string;
@@ -71,6 +72,8 @@ export function NewToken(): VNode {
       request: { method: "POST", path: "/tokens", ...body, isUnkeyed: true },
       done: "The token is created",
       returnsSecret: true,
+      wordingOf: ({ code, message }) =>
+        code === "invalid-body" || code === "forbidden" ? { message: inFormWords(message, rules) } : undefined,
       adviceFor: (error) => adviceFor(name, error),
     });
     if (sent === null) return;

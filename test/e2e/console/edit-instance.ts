@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import type { InstanceJson } from "../../../src/client/json-types.ts";
 import { createFixture, it } from "./fixture.ts";
+import { loseNext } from "./pointer.ts";
 
 it("changes only the fields of an instance that the user has edited", async () => {
   const { ask, button, page, sees, show } = await createFixture();
@@ -29,4 +30,20 @@ it("changes only the fields of an instance that the user has edited", async () =
   await page.getByLabel("Tags, one").fill("red\n");
   await submit();
   await expect.poll(async () => (await ask<InstanceJson>("GET", path)).tags).toEqual(["red", "two\nlines"]);
+});
+
+it("restores the old weight that the user types again after a lost response", async () => {
+  const fixture = await createFixture();
+  const { ask, button, page, show } = fixture;
+  await ask("PUT", "/services/web/web-1", { address: "127.0.0.1", port: 80, ttl: 3_600 });
+  await show("services/web");
+  await button("Change").click();
+  await page.getByLabel("Weight (0").fill("5");
+  await loseNext(fixture, "response");
+  await button("Change", page.getByRole("dialog")).click();
+  await button("Retry").waitFor();
+  await page.getByLabel("Weight (0").fill("1");
+  await button("Retry").click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect(await ask("GET", "/services/web/web-1")).toMatchObject({ weights: { passing: 1 } });
 });

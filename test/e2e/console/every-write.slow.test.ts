@@ -1,4 +1,7 @@
-/** Double-clicks every button of the console that writes, and loses its response. `clicks.ts` has the gate's cases. */
+/**
+ * Double-clicks every button of the console that writes, loses its response, and changes its object while its dialog is
+ * open. `clicks.ts` and `outdated-dialogs.ts` have the gate's cases.
+ */
 import type { Locator } from "playwright-core";
 import { describe, expect } from "vitest";
 import { localWorker } from "../../../src/launcher/bundle.ts";
@@ -66,13 +69,14 @@ describe.for(writingButtons)("$label in $file", (one) => {
       await button("Close").click();
     }
     await fail("response");
-    if (one.isUnkeyed) return;
+    if (one.recover !== undefined) return one.recover(fixture);
     await button(one.repeatedBy ?? "Retry", one.kind === "form" ? undefined : dialog).click();
     await failure.waitFor({ state: "detached" });
-    await expect.poll(async () => (await writesOf(fixture).at(-1)?.response())?.ok()).toBe(true);
     if (one.kind !== "form") await expect.poll(announced).toContain(subject);
     expect(await announced()).not.toMatch(/Nothing was|No job was/);
+    if (one.isUnkeyed) return;
 
+    await expect.poll(async () => (await writesOf(fixture).at(-1)?.response())?.ok()).toBe(true);
     const [retried, lost, closed] = keysOf(fixture).toReversed();
     expect(retried).toBe(lost);
     expect(closed).not.toBe(lost);
@@ -108,6 +112,31 @@ describe.for(writingButtons)("$label in $file", (one) => {
   });
 });
 
+const confirmations = writingButtons.filter((one) => one.kind === "dialog");
+
+describe.for(confirmations)("$label in $file", (one) => {
+  it.for(["confirmation", "Retry"])("checks the present state at its %s", async (moment) => {
+    const { fixture, subject, first, dialog, announced } = await prepared(one);
+    const { change, says, saysOnRetry = says } = one.meanwhile;
+    const isRetry = moment === "Retry";
+    await first.click();
+    await one.fill?.(fixture);
+    if (isRetry) {
+      await loseNext(fixture, "request");
+      await fixture.button(one.label, dialog).click();
+      await fixture.button("Retry", dialog).waitFor();
+    }
+    await change(fixture, subject);
+    await fixture.button(isRetry ? "Retry" : one.label, dialog).click();
+
+    const refusal = isRetry ? saysOnRetry : says;
+    if (refusal === null) return expect.poll(announced).toContain(subject);
+    await dialog.locator(".problem", { hasText: refusal }).waitFor();
+    const responses = await Promise.all(writesOf(fixture).map(async (write) => write.response()));
+    expect(responses.filter((response) => response?.ok() === true)).toEqual([]);
+  });
+});
+
 it("replaces a secret whose response was lost, and keeps the one in use", async () => {
   const fixture = await createFixture();
   const { url, namespace, page, show, button } = fixture;
@@ -120,14 +149,9 @@ it("replaces a secret whose response was lost, and keeps the one in use", async 
   await dialog.getByRole("combobox").selectOption("3600");
   await button("Rotate", dialog).click();
   await button("Retry").click();
-  await dialog.getByText("the newer one was lost").waitFor();
-  await button("Close").click();
-
-  await page.getByRole("table", { name: "Secrets" }).locator("tbody tr").nth(1).waitFor();
-  await button("Rotate").click();
-  await dialog.getByRole("combobox").selectOption("3600");
+  await dialog.getByText("A third secret is not allowed").waitFor();
   await dialog.getByLabel("Replace the newer").check();
-  await button("Rotate", dialog).click();
+  await button("Retry").click();
   await button("I have saved it").waitFor();
   const self = await fetch(`${url}${guardedPrefix}/tokens/self`, { headers: { authorization: `Bearer ${secret}` } });
   expect(self.status).toBe(200);

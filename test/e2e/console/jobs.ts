@@ -80,7 +80,7 @@ it("draws a run in the layers of its own version, follows its progress, and repa
   await confirm("Retry run");
   await finish(fixture, "encode", { done: 2 });
   await node("review").click();
-  await button("Send the event", page.locator(".panel")).click();
+  await button("Send the event").click();
   await page.getByLabel("Data (JSON)").fill("null");
   await button("Send the event", page.getByRole("dialog")).click();
   await sees("Steps done3 of 3");

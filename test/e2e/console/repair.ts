@@ -96,7 +96,7 @@ it("demands a step for the retry after a clean-up, and says what each choice doe
 
   const choose = async (label: string) => dialog.getByLabel("Retry from").selectOption({ label });
   await choose("Where the run stopped");
-  await dialog.getByText("This retry could ship a refunded order.").waitFor();
+  await dialog.getByText("This retry could build on work that is undone.").waitFor();
   expect(await violationsOf(page)).toEqual([]);
   await choose("The start of charge");
   await dialog.getByText("done: charge, ship.").waitFor();

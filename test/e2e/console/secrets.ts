@@ -10,24 +10,85 @@ async function fillNewToken({ page, show, namespace }: Fixture, suffix = ""): Pr
   await page.getByLabel("Expires after days").fill("7");
 }
 
-it("shows the secret of the user's own rotation over the sign-in form, whatever keys are pressed", async () => {
-  const fixture = await createFixture();
-  const { url, namespace, page, button, sees } = fixture;
-  const dialog = page.getByRole("dialog");
+/** Signs in with a new token that may manage tokens, and opens the dialog that rotates it. */
+async function beginOwnRotation(fixture: Fixture, overlap: string): Promise<string> {
+  const { url, namespace, page, button } = fixture;
+  const old = await tokenFor(fixture, [
+    { on: "tokens", may: ["read", "write"] },
+    { on: "keys", may: ["read"] },
+  ]);
   await guardOrigin(fixture);
-  await page.goto(`${url}/#/tokens/${namespace}?ns=${namespace}`);
-  await signIn(fixture, await tokenFor(fixture, [{ on: "tokens", may: ["read", "write"] }]));
+  await page.goto(`${url}/#/keys?ns=${namespace}`);
+  await page.getByLabel("Remember").check();
+  await signIn(fixture, old);
+  await page.getByRole("link", { name: "Signed in as" }).click();
   await button("Rotate").click();
-  await dialog.getByRole("combobox").selectOption("0");
+  await page.getByRole("combobox").selectOption(overlap);
+  return old;
+}
+
+it("shows the secret of the user's own rotation, whatever keys are pressed, and stays signed in", async () => {
+  const fixture = await createFixture();
+  const { page, button, sees } = fixture;
+  const dialog = page.getByRole("dialog");
+  await beginOwnRotation(fixture, "0");
   await button("Rotate", dialog).click();
-  await page.locator(".sign-in").waitFor();
+  await button("I have saved it").waitFor();
   for (let presses = 0; presses < 3; presses += 1) await page.keyboard.press("Escape");
   await dialog.waitFor();
   expect(await violationsOf(page)).toEqual([]);
-  const secret = await dialog.locator("pre").innerText();
   await button("I have saved it").click();
-  await signIn(fixture, `Bearer ${secret}`);
+  await page.reload();
   await sees("Created by");
+});
+
+it("continues in all tabs with the new secret of its own token, which the old one could not replace", async () => {
+  const fixture = await createFixture();
+  const { namespace, context, page, button } = fixture;
+  const old = await beginOwnRotation(fixture, "3600");
+  const tab = await context.newPage();
+  await tab.goto(page.url());
+  await tab.getByText("Created by").waitFor();
+  await button("Rotate", page.getByRole("dialog")).click();
+  const secret = await page.getByRole("dialog").locator("pre").innerText();
+  await button("I have saved it").click();
+  for (const one of [page, tab]) {
+    const stored = async (): Promise<string> => one.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+    await expect.poll(stored).not.toContain(old);
+    expect(await stored()).toContain(secret);
+  }
+
+  await page.evaluate((ns) => void (location.hash = `#/new-token?ns=${ns}`), namespace);
+  await page.getByLabel("Name", { exact: true }).fill(`${namespace}-child`);
+  await button("Create").click();
+  await button("I have saved it").waitFor();
+});
+
+it("advises a way on that works after the response to its own rotation is lost", async () => {
+  const fixture = await createFixture();
+  const { url, namespace, page, button } = fixture;
+  const dialog = page.getByRole("dialog");
+  await beginOwnRotation(fixture, "3600");
+  await loseNext(fixture, "response");
+  await button("Rotate", dialog).click();
+  await dialog.getByText("Then sign in with the root token").waitFor();
+  await button("Retry").click();
+  await dialog.getByText("was rotated, and its old secret cannot").waitFor();
+  await button("Close").click();
+
+  await Promise.all([page.waitForEvent("load"), button("Sign out").click()]);
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
+  await page.route("**/tokens/self", async (route) => held.then(async () => route.fallback()));
+  await signIn(fixture, rootToken);
+  await button("Signing in…").waitFor();
+  release();
+  await button("Sign out").waitFor();
+  await page.goto(`${url}/#/tokens/${namespace}`);
+  await button("Rotate").click();
+  await dialog.getByRole("combobox").selectOption("3600");
+  await dialog.getByLabel("Replace the newer").check();
+  await button("Rotate", dialog).click();
+  await button("I have saved it").waitFor();
 });
 
 it("shows the secret of a token that is created after Cancel, and asks before a reload loses it", async () => {

@@ -28,7 +28,7 @@ it("counts maintenance alike in the list and on the page, and reports a service 
 });
 
 it("shows one next start for a schedule with jitter, and says that its workflow was deleted", async () => {
-  const { page, show, sees, rows, ask } = await createFixture();
+  const { page, show, sees, rows, ask, confirm } = await createFixture();
   await ask("PUT", "/workflows/order", { steps: { ship: { queue: "ship" } } });
   await ask("PUT", "/schedules/yearly", { cron: "@yearly", zone: "UTC", jitter: 3_600, run: { workflow: "order" } });
   const { nextAt = "", offset = 0, nextStartAt = "" } = await ask<ScheduleJson>("GET", "/schedules/yearly");
@@ -42,9 +42,13 @@ it("shows one next start for a schedule with jitter, and says that its workflow 
 
   await ask("DELETE", "/workflows/order");
   await sees("This schedule starts nothing, because its workflow was deleted");
+  expect(await page.locator("main").innerText()).not.toMatch(/Planned times|Start now/);
   await show("schedules");
   await rows.filter({ hasText: "workflow deleted" }).waitFor();
   expect(await page.locator("main .badge.good").count()).toBe(0);
+  await show("schedules/yearly");
+  await confirm("Delete schedule");
+  await sees("This namespace has no schedules");
 });
 
 it("follows a pushed queue from a refusing target to its done job", async () => {

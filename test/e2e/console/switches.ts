@@ -33,7 +33,10 @@ it("decides while one region hangs, fails while two hang, and catches up", { tim
   await page.locator(".local").waitFor();
   await show("decisions");
   await propose(fixture, "supper", "bread");
-  await page.getByRole("alert").filter({ hasText: "No majority answered" }).waitFor();
+  await page
+    .getByRole("alert")
+    .filter({ hasText: /No majority answered.*(wnam and enam|enam and wnam) do not answer/s })
+    .waitFor();
 
   await turn("enam", false);
   await turn("wnam", false);

@@ -1,6 +1,7 @@
 /** API tokens, namespaces and path prefixes. */
 import { expect } from "vitest";
 import { createFixture, guardedPrefix, it, loaded, rootToken, violationsOf } from "./fixture.ts";
+import { loseNext } from "./pointer.ts";
 import { guardOrigin, signIn, tokenFor } from "./signing-in.ts";
 
 it("asks for a token in the middle of an edit, and keeps the view, the text and then the token", async () => {
@@ -43,6 +44,11 @@ it("reads a prefix as the manual writes it, keeps the form, and explains a rule 
   await button("Create").click();
   await sees("Rule 1 allows nothing: tick at least one");
   await page.getByLabel("read", { exact: true }).check();
+  const ns = page.getByRole("textbox", { name: "Namespace" });
+  await ns.fill("Shop");
+  await button("Create").click();
+  await sees("Rule 1: the namespace must be a name");
+  await ns.fill(namespace);
   await button("Create").click();
   await button("I have saved it").waitFor();
   expect(await ask("GET", `/tokens/${namespace}`)).toMatchObject({ rules: [{ prefix: "orders/", may: ["read"] }] });
@@ -121,7 +127,8 @@ it("works with a limited token, and does not repeat forbidden requests", async (
 });
 
 it("creates a token, shows its secret once, rotates it and revokes it", async () => {
-  const { url, namespace, page, show, rows, button, confirm, sees } = await createFixture();
+  const fixture = await createFixture();
+  const { url, namespace, page, show, rows, button, sees } = fixture;
   const statusWith = async (secret: string, key: string): Promise<number> =>
     (
       await fetch(`${url}${guardedPrefix}/ns/${namespace}/kv/${key}`, {
@@ -161,7 +168,11 @@ it("creates a token, shows its secret once, rotates it and revokes it", async ()
   // The history names the token.
   await rows.first().getByRole("link").last().click();
   await sees(`Name${namespace}`);
-  await confirm("Revoke");
+  await loseNext(fixture, "response");
+  await button("Revoke").click();
+  await button("Revoke", page.getByRole("dialog")).click();
+  await button("Retry").click();
+  await page.getByRole("status").getByText("The token is revoked").waitFor();
   await expect.poll(async () => statusWith(last, "app/a")).toBe(401);
 });
 

@@ -13,6 +13,7 @@ import "./waiting.ts";
 import "./coordination.ts";
 import "./rate-limits.ts";
 import "./labels.ts";
+import "./wording.ts";
 import "./details.ts";
 import "./places.ts";
 import "./outdated-dialogs.ts";

@@ -1,23 +1,28 @@
 /** Every button of the console that writes, with the data that makes it appear. `clicks.ts` checks that none is missing. */
 import type { ClaimJson } from "../../../src/client/json-types.ts";
+import * as meanwhile from "./changes-meanwhile.ts";
 import { addDead, failAll } from "./dead-jobs.ts";
 import type { Fixture } from "./fixture.ts";
 
-export interface WritingButton {
+interface Button {
   /** The source of the button, in `console/views`. */
   readonly file: string;
   readonly label: string;
   /** Creates the data, and shows the page. @returns the name of the first button's row. */
   readonly prepare: (fixture: Fixture) => Promise<string>;
-  /** `direct` and `dialog` are an `Action`, without and with a question. `form` has `useWriter`. */
-  readonly kind: "direct" | "dialog" | "form";
   /** Fills in the dialog. */
   readonly fill?: (fixture: Fixture) => Promise<unknown>;
   /** The route takes no idempotency key. */
   readonly isUnkeyed?: true;
   /** The button that repeats a write after a lost response, if that is not Retry. */
   readonly repeatedBy?: string;
+  /** Replaces that click, for a write that cannot simply be repeated. It follows the advice until the job is done. */
+  readonly recover?: (fixture: Fixture) => Promise<void>;
 }
+
+/** `direct` and `dialog` are an `Action`, without and with a question. `form` has `useWriter`. */
+export type WritingButton = Button &
+  ({ readonly kind: "direct" | "form" } | { readonly kind: "dialog"; readonly meanwhile: meanwhile.Meanwhile });
 
 type Prepare = WritingButton["prepare"];
 type Named = { readonly id: string };
@@ -57,6 +62,26 @@ const schedule = (isPaused: boolean): Prepare =>
     if (isPaused) await ask("POST", "/schedules/yearly/pause");
     return "yearly";
   });
+
+const orphanedSchedule = page("schedules", async ({ ask }) => {
+  await ask("PUT", "/workflows/order", { steps: { ship: { queue: "ship" } } });
+  await ask("PUT", "/schedules/yearly", { cron: "@yearly", zone: "UTC", run: { workflow: "order" } });
+  await ask("DELETE", "/workflows/order");
+  return "yearly";
+});
+
+/** Hides the holder's button, so that the first one belongs to the entry that waits. */
+async function lockWithWaiter(fixture: Fixture): Promise<string> {
+  const { ask, show, rows, button } = fixture;
+  await ask("POST", "/locks/deploy", { ttl: 600 });
+  void ask("POST", "/locks/deploy", { ttl: 600, wait: 60 }).catch(() => undefined);
+  await show("locks/deploy");
+  await rows.nth(1).waitFor();
+  await button("Remove")
+    .first()
+    .evaluate((one) => one.setAttribute("hidden", ""));
+  return "deploy";
+}
 
 const run = (step: object, fails = false): Prepare =>
   page("runs", async (fixture) => {
@@ -113,43 +138,135 @@ async function filteredQueue(fixture: Fixture): Promise<string> {
 
 export const writingButtons: readonly WritingButton[] = [
   { file: "maintenance.tsx", label: "End maintenance", kind: "direct", prepare: instances(true) },
-  { file: "maintenance.tsx", label: "Start maintenance", kind: "dialog", prepare: instances(false) },
   {
-    ...{ file: "edit-instance.tsx", label: "Change", kind: "dialog", prepare: instances(false) },
+    file: "maintenance.tsx",
+    label: "Start maintenance",
+    kind: "dialog",
+    meanwhile: meanwhile.registersAgain,
+    prepare: instances(false),
+  },
+  {
+    ...{
+      file: "edit-instance.tsx",
+      label: "Change",
+      kind: "dialog",
+      meanwhile: meanwhile.getsWeight,
+      prepare: instances(false),
+    },
     fill: async (fixture) => fixture.page.getByLabel("Weight (0").fill("5"),
   },
   { file: "jobs/queues.tsx", label: "Pause queue", kind: "direct", prepare: queue(false) },
   { file: "jobs/queues.tsx", label: "Resume queue", kind: "direct", prepare: queue(true) },
-  { file: "jobs/queues.tsx", label: "Delete all", kind: "dialog", prepare: queue(false) },
-  { file: "jobs/queues.tsx", label: "Retry all", kind: "dialog", prepare: queue(false) },
-  { file: "jobs/queues.tsx", label: "Delete all (unfiltered)", kind: "dialog", prepare: filteredQueue },
-  { file: "jobs/queues.tsx", label: "Retry all (unfiltered)", kind: "dialog", prepare: filteredQueue },
+  {
+    file: "jobs/queues.tsx",
+    label: "Delete all",
+    kind: "dialog",
+    meanwhile: meanwhile.moreJobsDie,
+    prepare: queue(false),
+  },
+  {
+    file: "jobs/queues.tsx",
+    label: "Retry all",
+    kind: "dialog",
+    meanwhile: meanwhile.moreJobsDie,
+    prepare: queue(false),
+  },
+  {
+    file: "jobs/queues.tsx",
+    label: "Delete all (unfiltered)",
+    kind: "dialog",
+    meanwhile: meanwhile.moreJobsDie,
+    prepare: filteredQueue,
+  },
+  {
+    file: "jobs/queues.tsx",
+    label: "Retry all (unfiltered)",
+    kind: "dialog",
+    meanwhile: meanwhile.moreJobsDie,
+    prepare: filteredQueue,
+  },
   {
     ...{ file: "jobs/job.tsx", label: "Retry", kind: "direct" },
     prepare: async (fixture) => queue(false)(fixture).then(async () => firstRow(fixture)),
   },
-  { file: "jobs/job.tsx", label: "Cancel job", kind: "dialog", prepare: delayedJob },
-  { file: "jobs/waiting.tsx", label: "Run now", kind: "dialog", prepare: delayedJob },
+  { file: "jobs/job.tsx", label: "Cancel job", kind: "dialog", meanwhile: meanwhile.jobStarts, prepare: delayedJob },
+  {
+    file: "jobs/waiting.tsx",
+    label: "Run now",
+    kind: "dialog",
+    meanwhile: meanwhile.jobIsCancelled,
+    prepare: delayedJob,
+  },
   { file: "jobs/waiting.tsx", label: "Try now", kind: "direct", prepare: failedJob },
   { file: "jobs/schedules.tsx", label: "Pause schedule", kind: "direct", prepare: schedule(false) },
   { file: "jobs/schedules.tsx", label: "Resume schedule", kind: "direct", prepare: schedule(true) },
-  { file: "jobs/start-now.tsx", label: "Start now", kind: "dialog", prepare: schedule(false) },
-  { file: "jobs/cancel-run.tsx", label: "Cancel run", kind: "dialog", prepare: run({ queue: "ship" }) },
-  { file: "jobs/cancel-run.tsx", label: "Cancel and clean up", kind: "dialog", prepare: saga() },
-  { file: "jobs/cancel-run.tsx", label: "Cancel without clean-up", kind: "dialog", prepare: saga() },
-  { file: "jobs/cancel-run.tsx", label: "Clean up", kind: "dialog", prepare: saga(false) },
-  { file: "jobs/cancel-run.tsx", label: "Stop the clean-up", kind: "dialog", prepare: saga(true) },
-  { file: "jobs/retry-run.tsx", label: "Retry run", kind: "dialog", prepare: run({ queue: "ship" }, true) },
+  {
+    file: "jobs/schedules.tsx",
+    label: "Delete schedule",
+    kind: "dialog",
+    meanwhile: meanwhile.workflowReturns,
+    prepare: orphanedSchedule,
+  },
+  {
+    file: "jobs/start-now.tsx",
+    label: "Start now",
+    kind: "dialog",
+    meanwhile: meanwhile.scheduleGetsOtherQueue,
+    prepare: schedule(false),
+  },
+  {
+    file: "jobs/cancel-run.tsx",
+    label: "Cancel run",
+    kind: "dialog",
+    meanwhile: { ...meanwhile.runIsCancelled, saysOnRetry: null },
+    prepare: run({ queue: "ship" }),
+  },
+  {
+    file: "jobs/cancel-run.tsx",
+    label: "Cancel and clean up",
+    kind: "dialog",
+    meanwhile: meanwhile.runIsCancelled,
+    prepare: saga(),
+  },
+  {
+    file: "jobs/cancel-run.tsx",
+    label: "Cancel without clean-up",
+    kind: "dialog",
+    meanwhile: meanwhile.cleanUpBegins,
+    prepare: saga(),
+  },
+  {
+    file: "jobs/cancel-run.tsx",
+    label: "Clean up",
+    kind: "dialog",
+    meanwhile: meanwhile.runIsRetried(/was cancelled, and is now running/),
+    prepare: saga(false),
+  },
+  {
+    file: "jobs/cancel-run.tsx",
+    label: "Stop the clean-up",
+    kind: "dialog",
+    meanwhile: meanwhile.runIsRetried(/was cleaning up, and is now running/),
+    prepare: saga(true),
+  },
+  {
+    file: "jobs/retry-run.tsx",
+    label: "Retry run",
+    kind: "dialog",
+    meanwhile: meanwhile.runIsRetried(/it was retried/),
+    prepare: run({ queue: "ship" }, true),
+  },
   {
     file: "jobs/send-event.tsx",
     label: "Send the event",
     kind: "dialog",
     prepare: run({ event: "paid" }),
+    meanwhile: { ...meanwhile.runIsCancelled, says: /no longer waits, and is now cancelled/ },
     fill: async (fixture) => fixture.page.getByLabel("Data (JSON)").fill("1"),
   },
   { file: "keys/counter.tsx", label: "Add", kind: "direct", prepare: counter },
-  { file: "keys/key.tsx", label: "Delete", kind: "dialog", prepare: counter },
-  { file: "keys/history.tsx", label: "Restore", kind: "dialog", prepare: counter },
+  { file: "keys/key.tsx", label: "Delete", kind: "dialog", meanwhile: meanwhile.keyChanges, prepare: counter },
+  { file: "keys/history.tsx", label: "Restore", kind: "dialog", meanwhile: meanwhile.keyChanges, prepare: counter },
   { file: "keys/editor.tsx", label: "Save", kind: "form", prepare: edit },
   {
     ...{ file: "keys/editor.tsx", label: "Save over it", kind: "form" },
@@ -172,15 +289,15 @@ export const writingButtons: readonly WritingButton[] = [
     },
   },
   {
-    ...{ file: "locks.tsx", label: "Remove", kind: "dialog" },
-    prepare: page("locks", async ({ ask }) => ask("POST", "/locks/deploy", { ttl: 600 }).then(() => "deploy")),
+    ...{ file: "locks.tsx", label: "Remove", kind: "dialog", meanwhile: meanwhile.waiterGetsLock },
+    prepare: lockWithWaiter,
   },
   {
-    ...{ file: "leases.tsx", label: "Revoke", kind: "dialog" },
+    ...{ file: "leases.tsx", label: "Revoke", kind: "dialog", meanwhile: meanwhile.leaseGetsKey },
     prepare: page("leases", async ({ ask }) => ask("POST", "/leases", { id: "7", ttl: 600 }).then(() => "7")),
   },
   {
-    ...{ file: "rate-limits.tsx", label: "Reset", kind: "dialog" },
+    ...{ file: "rate-limits.tsx", label: "Reset", kind: "dialog", meanwhile: meanwhile.permitIsTaken },
     async prepare(fixture) {
       for (const name of ["ada", "grace"]) await fixture.synod.limit(name, { limit: 5, per: 7_200 });
       await fixture.show("limits");
@@ -188,16 +305,44 @@ export const writingButtons: readonly WritingButton[] = [
     },
   },
   {
-    ...{ file: "tokens/tokens.tsx", label: "Rotate", kind: "dialog", isUnkeyed: true, prepare: token },
+    ...{
+      file: "tokens/actions.tsx",
+      label: "Rotate",
+      kind: "dialog",
+      meanwhile: { ...meanwhile.tokenIsRotated, saysOnRetry: /A third secret/ },
+      isUnkeyed: true,
+      prepare: token,
+    },
     fill: async (fixture) => fixture.page.getByLabel("The present secret stops working").selectOption("3600"),
+    async recover({ page: tab, button }) {
+      await button("Retry").click();
+      await tab.getByText('Tick "Replace the newer"').waitFor();
+      await tab.getByLabel("Replace the newer").check();
+      await button("Retry").click();
+      await button("I have saved it").waitFor();
+    },
   },
-  { file: "tokens/tokens.tsx", label: "Revoke", kind: "dialog", isUnkeyed: true, prepare: token },
+  {
+    file: "tokens/actions.tsx",
+    label: "Revoke",
+    kind: "dialog",
+    meanwhile: meanwhile.tokenIsRotated,
+    isUnkeyed: true,
+    prepare: token,
+  },
   {
     ...{ file: "tokens/new-token.tsx", label: "Create", kind: "form", isUnkeyed: true },
     async prepare(fixture) {
       await fixture.show("new-token");
       await fixture.page.getByLabel("Name", { exact: true }).fill(fixture.namespace);
       return fixture.namespace;
+    },
+    async recover({ page: tab, button }) {
+      await tab.getByRole("alert").getByRole("link").click();
+      await button("Rotate").click();
+      await tab.getByRole("combobox").selectOption("0");
+      await button("Rotate", tab.getByRole("dialog")).click();
+      await button("I have saved it").waitFor();
     },
   },
   {
@@ -212,5 +357,6 @@ export const writingButtons: readonly WritingButton[] = [
   {
     ...{ file: "decisions/switches.tsx", label: "Hang weur", kind: "form", isUnkeyed: true },
     prepare: async ({ show }) => show("decisions").then(() => "weur"),
+    recover: async ({ page: tab }) => tab.getByRole("switch", { name: "Hang weur", checked: true }).waitFor(),
   },
 ];

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { layOut } from "../../../console/views/jobs/layout.ts";
-import { kindOf, needsOf, progressOf } from "../../../console/views/jobs/steps.ts";
+import { kindOf, linesOfName, needsOf, progressOf } from "../../../console/views/jobs/steps.ts";
 import type { RunStepJson, StepJson } from "../../../src/client/json-types.ts";
 import { parseWithDigits } from "../../../src/support/json/json-numbers.ts";
 
@@ -60,12 +60,31 @@ it("takes the needs of a step from all its paths", () => {
   expect(steps.map(kindOf)).toEqual(["job in q", "jobs in q", "event e", "sleep 1 min 30 s", "until a.at"]);
 });
 
+it("breaks a long name of a step into lines, and loses no character", async () => {
+  expect(linesOfName("charge-the-card-of-the-customer", 24)).toEqual(["charge-the-card-of-the-", "customer"]);
+  await fc.assert(
+    fc.property(fc.stringMatching(/^[aW_.-]{1,63}$/, { size: "max" }), (name) => {
+      const lines = linesOfName(name, 24);
+      expect([lines.join(""), lines.filter(({ length }) => length > 24)]).toEqual([name, []]);
+    }),
+  );
+});
+
 const jobs = { open: 1, done: 2, failed: 1 };
 
 it.each<[StepJson, RunStepJson, string, number]>([
   [{ queue: "q" }, { state: "done", skipped: true }, "skipped", 0],
   [{ queue: "q" }, { state: "done", jobs }, "done", 1],
   [{ queue: "q" }, { state: "running", jobs }, "running", 0],
+  [{ queue: "q" }, { state: "cancelled", jobs: { open: 0, done: 0, failed: 0 } }, "cancelled", 0],
+  [{ queue: "q" }, { state: "cancelled", jobs: { open: 0, done: 1, failed: 0 } }, "done despite the cancel", 1],
+  [
+    { each: "input.list" },
+    { state: "cancelled", jobs: { open: 0, done: 10, failed: 0 } },
+    "done despite the cancel",
+    1,
+  ],
+  [{ each: "input.list" }, { state: "cancelled", jobs: { open: 0, done: 1, failed: 0 } }, "cancelled, 1 of 10", 0.1],
   [{ event: "e" }, { state: "running" }, "waiting", 0],
   [{ each: "input.list" }, { state: "running", jobs }, "1 failed, 2 done", 0.2],
   [{ each: "input.list" }, { state: "running", jobs: { ...jobs, failed: 0 } }, "2 of 10", 0.2],

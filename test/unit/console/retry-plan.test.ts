@@ -24,3 +24,11 @@ it.each([
   const run = { definition, steps: { charge: done, refund } };
   expect([null, "list", "refund"].map((from) => planOfRetry(run, from).needsForce)).toEqual(expected);
 });
+
+it("[J31] names the unfinished steps that run besides the chosen one", () => {
+  const run = {
+    definition: { ...definition, release: { queue, onFailure: true } },
+    steps: { list: done, reserve: done, charge: { state: "failed" }, audit: done, release: { state: "failed" } },
+  } as const;
+  expect(["audit", "refund"].map((from) => planOfRetry(run, from).continued)).toEqual([["charge"], ["release"]]);
+});
