@@ -29,3 +29,12 @@ it("says that a new key's name is taken, and does not call the time of a retry A
   await button("Retry").click();
   await sees("Retried");
 });
+
+it("[S38] shows the weight in use of an instance whose check warns, and of a standby", async () => {
+  const { show, sees, ask } = await createFixture();
+  const warned = { address: "127.0.0.1", port: 80, ttl: 3_600, checks: [{ kind: "plain", status: "warning" }] };
+  await ask("PUT", "/services/web/web-1", { ...warned, weights: { passing: 10, warning: 2 } });
+  await ask("PUT", "/services/web/web-2", { ...warned, weights: { passing: 0, warning: 1 } });
+  await show("services/web");
+  await sees(/web-1.*weight 2 \(10 while passing\).*web-2.*weight 0/s);
+});
