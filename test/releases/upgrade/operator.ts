@@ -4,6 +4,7 @@ import { version as currentVersion } from "../../../src/support/version.ts";
 import { listIn, memberOf, numberIn, textIn, type Json } from "../recorded/json.ts";
 import { retention, type Builds, type Version } from "./builds.ts";
 import { Caller, expectStatus, isFinal, Violation } from "./caller.ts";
+import { leaveCleanUps, triesAllItems } from "./clean-ups.ts";
 import { decisions } from "./decisions.ts";
 import { Deployment, regions, type Region } from "./deployment.ts";
 import { reports } from "./instruments.ts";
@@ -22,9 +23,6 @@ export interface Scenario {
 }
 
 const newerFormat = /the store has storage format \d+, written by Synod/;
-
-/** A cancel that cleans up needs semantics 12, which are the newest. */
-const saga = { steps: { book: { queue: "book" }, cancel: { queue: "cancel", onFailure: true } } };
 
 export class Operator {
   readonly #deployment: Deployment;
@@ -119,13 +117,21 @@ export class Operator {
 
   /** Waits until each replica has applied the current semantics, which raises the format of its store. */
   async expectNewSemantics(): Promise<void> {
-    expectStatus(await this.#caller.write("PUT /workflows/saga", saga), "a workflow with a clean-up", 200, 201);
-    const run = expectStatus(await this.#caller.write("POST /workflows/saga/runs", { key: "k" }), "a run", 200, 201);
-    await this.#caller.until("a cancel cleans up", async () => {
-      const reply = await this.#caller.once(regions[0], `DELETE /runs/${textIn(run.json, "id")}?clean-up=true`);
-      return isFinal(reply) && expectStatus(reply, "a cancel with its clean-up", 200);
-    });
+    let orders = 0;
+    await this.#caller.until("a clean-up tries all items", async () =>
+      triesAllItems(this.#caller, `order-${(orders += 1)}`),
+    );
     await this.expectAnswers(...regions);
+  }
+
+  /** @returns what checks that these clean-ups end rightly under the new semantics. */
+  async leaveCleanUps(): Promise<() => Promise<void>> {
+    return leaveCleanUps(this.#caller);
+  }
+
+  /** While a region runs the last release, all regions must follow its rules (SPEC L4). */
+  async expectOldSemantics(): Promise<void> {
+    if (await triesAllItems(this.#caller, "mixed")) throw new Violation("a mixed cluster follows the new semantics");
   }
 
   /** Starts a release on newer data. Its replica must refuse the data, and must answer no request. */

@@ -6,14 +6,16 @@ import type { Operator, Scenario } from "./operator.ts";
 /** Starting a cluster takes long, so each scenario has several parts. */
 const upgrades: Readonly<Record<string, (operator: Operator, from: Release) => Promise<void>>> = {
   async "leader-first-and-rollback"(operator, from) {
+    const expectCleanUps = await operator.leaveCleanUps();
     const [first, second] = await operator.leaderFirst();
     // The release continues from the rows that a majority with the current version wrote, without a snapshot.
     await operator.deploy("current", first, second);
+    await operator.expectOldSemantics();
     await operator.deploy(from, first, second);
     await operator.deploy("current", ...(await operator.leaderFirst()));
     await operator.expectNewSemantics();
-    // The release has the same semantics and formats, so it opens all stores and acceptors.
-    await operator.deploy(from, ...regions);
+    await expectCleanUps();
+    await operator.expectRefusedRollback(from, ...regions);
     for (const region of regions) await operator.start(region, "current");
     await operator.expectAnswers(...regions);
   },
@@ -93,7 +95,7 @@ const direct: readonly Scenario[] = [
   },
 ];
 
-/** While both versions have the same formats, a snapshot in this direction repeats that of `snapshot-for-release`. */
+/** A mixed cluster keeps the release's formats, so a snapshot in this direction repeats that of `snapshot-for-release`. */
 const isRepeat = ({ name }: Scenario): boolean => name.endsWith("/snapshot-of-release-and-leader-last");
 
 export const gateScenarios: readonly Scenario[] = ofRelease(lastRelease).filter((one) => !isRepeat(one));

@@ -97,7 +97,7 @@ test("[J5] [J7] [J30] [J31] [J32] [J39] every job gets all results before it, an
         flows.end(task, kind === "done" ? finish(task) : failed({ retry: kind === "fail", afterMs: 0 }));
       if (kind === "claim") held.push(...flows.tasks(1 + (n % 3)).map(checked));
       const running = held.flatMap(({ job }) => flows.find(job) ?? []).filter(({ state }) => state === "running");
-      // J39: the run has no other job beside those that it has cancelled. A failed step with `onFailure` cancels only its own.
+      // J39: the run has no other job beside those that it has cancelled.
       if (running.some(({ cancelling, part }) => cancelling && steps[Number(part?.step)]?.onFailure === false))
         expect([flows.state.waiting, running.every(({ cancelling }) => cancelling)]).toEqual([0, true]);
       if (kind === "silence") silence();

@@ -29,7 +29,7 @@ export function cancelReplacedJobs(run: OpenRun): boolean {
   return left.length === 0;
 }
 
-/** The search goes backwards, because a step adds no job after its failure. @returns what is left to examine. */
+/** The search goes backwards, because only a clean-up adds jobs after one has failed. @returns what is left to examine. */
 function examineLastPart({ work, name }: OpenRun, step: ReplacedStep): ReplacedStep {
   const index = step.parts - 1;
   const part = work.read(partKey(name, step, index), partForm.read);

@@ -118,7 +118,8 @@ describe("a step with onFailure", () => {
     const [first] = flows.tasks(1);
     expect([first?.step, flows.step(run, "wait").state]).toEqual(["clean", "cancelled"]);
     flows.end(first, dead);
-    expect([flows.state.waiting, flows.run(run)?.state]).toEqual([0, "running"]);
+    flows.work();
+    expect([flows.step(run, "clean").state, flows.run(run)?.state]).toEqual(["failed", "running"]);
     flows.now += 60_000;
     flows.wake();
     expect([flows.run(run)?.state, flows.store.firstTimer("runTimers")]).toEqual(["failed", Infinity]);

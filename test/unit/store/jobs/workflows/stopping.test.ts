@@ -1,5 +1,6 @@
 /** Tests what a run does while the jobs that it has cancelled still run, and what its clean-up learns about them. */
 import { describe, expect, test } from "vitest";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { loadFrom } from "../../../../support/store/driver.ts";
 import { beat, done, failed, released } from "../../../../support/store/job-driver.ts";
@@ -74,7 +75,7 @@ describe("a step with onFailure", () => {
     expect(flows.store.firstTimer("runTimers")).toBe(flows.now + 5000);
   });
 
-  test("[J39] waits for the stopping jobs of a step with onFailure that has failed", () => {
+  test("[J39] under semantics 12, waits for the stopping jobs of a step with onFailure that has failed", () => {
     const { flows } = failing(
       {
         book: { queue },
@@ -82,6 +83,7 @@ describe("a step with onFailure", () => {
         tell: { queue, onFailure: true, after: ["undo"] },
       },
       2,
+      new Flows().upgrade(logSemantics.rulesOf0160),
     );
     const [first, second] = flows.tasks();
     flows.end(first, dead);

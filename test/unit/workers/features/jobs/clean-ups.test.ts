@@ -190,7 +190,87 @@ describe("[J99] a clean-up", () => {
   });
 });
 
+describe("[J31] a clean-up with `each`", () => {
+  const withList = (fields: object = {}) => ({ ship: { queue }, release: cleanUp({ each: "input.items", ...fields }) });
+  const refusing =
+    (refused: string, refusedIndex: number) =>
+    ({ step, index }: Data) =>
+      step === "ship" || (step === refused && index === refusedIndex) ? dies : succeeds;
+  const indexesOf = ({ ran }: Shop, name: string) => ran.filter(({ step }) => step === name).map(({ index }) => index);
+  const incomplete = { state: "failed", error: "step ship: no. Its clean-up is incomplete: step release: no" };
+
+  it.each([{}, { concurrency: 1 }])("and %j tries all elements before it fails, also in a retry", async (fields) => {
+    const shop = await Shop.start(withList(fields));
+    await shop.work(refusing("release", 1));
+    expect([indexesOf(shop, "release"), await shop.get()]).toMatchObject([[0, 1, 2], incomplete]);
+
+    await shop.retry({ from: "release" });
+    await shop.work(refusing("release", 0));
+    expect([indexesOf(shop, "release"), await shop.get()]).toMatchObject([[0, 1, 2], incomplete]);
+  });
+
+  it("succeeds with as many dead jobs as it tolerates", async () => {
+    const shop = await Shop.start(withList({ tolerate: 1 }));
+    await shop.work(refusing("release", 1));
+    expect(await shop.get()).toMatchObject({ error: "step ship: no", steps: { release: { state: "done" } } });
+  });
+
+  it("gives a job to an element without its key", async () => {
+    const shop = await Shop.start({ ship: { queue } });
+    await shop.cancel(false);
+    await shop.root.must("PUT /workflows/order", { steps: withList({ key: "sku" }) });
+    const items = [{ sku: "a" }, {}, { sku: "a" }, { sku: "b" }];
+    await shop.root.must("POST /workflows/order/runs", { input: { items } });
+    await shop.work(failingAt("ship"));
+    expect(indexesOf(shop, "release")).toEqual([0, 1, 3]);
+  });
+
+  it("finishes its jobs before it fails for a fault in its list", async () => {
+    const shop = await Shop.start({ ...withList({ each: "find.lots" }), find: cleanUp({ each: "input.items" }) });
+    await shop.work(({ step, index }) => (step === "ship" ? dies : { done: { lots: index === 2 ? "none" : 2 } }));
+    expect(indexesOf(shop, "release")).toEqual([0, 1, 2, 3]);
+    expect((await shop.get())["error"]).toContain("step release: find.lots of part 2 is neither");
+  });
+
+  it("runs for the results that a failed clean-up has, and again once that one is repeated", async () => {
+    const steps = { ...withList({ each: "find" }), find: cleanUp({ each: "input.items" }), alert: cleanUp() };
+    const shop = await Shop.start(steps);
+    await shop.work(refusing("find", 1));
+    expect(indexesOf(shop, "release")).toEqual([0, 1]);
+    expect((await shop.get())["error"]).toContain("incomplete: step find: no");
+
+    await shop.retry({ from: "alert" });
+    await shop.work();
+    expect([indexesOf(shop, "find"), indexesOf(shop, "release")]).toEqual([[1], [0, 1, 2]]);
+    expect((await shop.get())["error"]).toBe("step ship: no");
+  });
+
+  it("differs from an ordinary step, which stops at its first dead job", async () => {
+    const shop = await Shop.start({ reserve: { queue, each: "input.items" }, refund: cleanUp() });
+    expect(await shop.work(refusing("reserve", 1))).toBe("reserve reserve refund");
+  });
+
+  it("[L3] stops at its first dead job under semantics 12, and a retry after the upgrade tries all", async () => {
+    const shop = await Shop.start(withList(), logSemantics.rulesOf0160);
+    await shop.work(refusing("release", 1));
+    expect([indexesOf(shop, "release"), await shop.get()]).toMatchObject([[0, 1], incomplete]);
+
+    shop.gateway.store.driver.semantics = SEMANTICS;
+    await shop.retry({ from: "release" });
+    await shop.work(refusing("release", 1));
+    expect(indexesOf(shop, "release")).toEqual([0, 1, 2]);
+  });
+});
+
 describe("[J104] once a clean-up has begun", () => {
+  it("a forced retry that succeeds shows the earlier clean-up as skipped", async () => {
+    const shop = await Shop.start(order);
+    expect(await shop.work(failingAt("ship"))).toBe("charge ship recall refund");
+    await shop.retry({ force: true });
+    await shop.work();
+    expect(await shop.get()).toMatchObject({ state: "done", steps: { refund: { state: "done", skipped: true } } });
+  });
+
   it.each(["charge", "ship"])("after a failure of %s, only force retries other steps", async (failing) => {
     const shop = await Shop.start(order);
     await shop.work(failingAt(failing));
@@ -395,6 +475,18 @@ describe("[J108] a schedule that replaces runs", () => {
 
     expect([await shop.work(), await shop.state()]).toEqual([ran, "cancelled"]);
     expect(await shop.root.must("GET /schedules/s")).toMatchObject({ cleanUp: cleansUp });
+  });
+
+  it("does not order an operator's repetition of that clean-up against the next run", async () => {
+    const shop = await Shop.start(order);
+    await shop.root.must("PUT /schedules/s", { ...replacing, cleanUp: true });
+    await replaced(shop);
+    expect(await shop.work()).toBe("recall refund");
+    await shop.gateway.store.pass(1);
+    shop.gateway.store.do({ type: "jobs", command: { type: "run", command: { type: "wake" } } });
+    expect(await shop.work()).toBe("charge ship");
+
+    expect([await shop.retry({ from: "refund" }), await shop.work()]).toEqual(["running", "refund"]);
   });
 
   it("runs a clean-up that its workflow has got later", async () => {
