@@ -3,8 +3,8 @@
  * later write of the client. So before the next write, the client sends an empty write with the same idempotency key.
  * After that, the copy has either been applied, or is refused when it arrives (SPEC X1).
  *
- * The empty write fails if the key has a `queue-full`, which a later copy can still turn into a success (X6). So for
- * jobs a probe follows: the same request with a sequence number that Synod refuses. If the request was applied, the
+ * The empty write also makes a temporary refusal final, such as `queue-full` (X6). While a region runs 0.16.0, it does not.
+ * So for jobs a probe follows: the same request with a sequence number that Synod refuses. If the request was applied, the
  * probe gets its result. Otherwise Synod stores `out-of-order` under the key, and that refusal is final.
  */
 import { backOff } from "./pauses.ts";

@@ -5,7 +5,7 @@
  */
 import { limits } from "../../support/limits.ts";
 import type { Outcome } from "../../store/shared/command.ts";
-import { isLaterAttempt, type KnownOutcome } from "../../store/tables/outcomes.ts";
+import { settledOutcome, type KnownOutcome } from "../../store/tables/outcomes.ts";
 import type { Store } from "../../store/store.ts";
 import type { PendingCommands, Refusable, StorePosition } from "./pending-commands.ts";
 import type { LogClock } from "../consensus/log-clock.ts";
@@ -23,14 +23,10 @@ export class KnownOutcomes {
   }
 
   /** @param known the stored outcome of this id. @returns null if only the log can decide. */
-  of(
-    step: Step,
-    { id, fingerprint, deadline }: Refusable,
-    known: KnownOutcome | null = this.#store.remembered(id),
-  ): Outcome | null {
-    if (known !== null && known.fingerprint !== (fingerprint ?? null)) return { type: "id-reused" };
-    // X6: a retry after a temporary refusal goes to the log again, and does not get the stored refusal.
-    if (known !== null && !isLaterAttempt({ deadline }, known)) return known.outcome;
+  of(step: Step, command: Refusable, known: KnownOutcome | null = this.#store.remembered(command.id)): Outcome | null {
+    const settled = settledOutcome(command, known);
+    if (settled !== null) return settled;
+    const { deadline } = command;
     const latest = this.#latestDeadline(step);
     if (latest === null) this.#isOpen = true;
     else if (deadline > latest) return { type: "deadline-too-far" };

@@ -57,9 +57,11 @@ export interface PlainLimits {
   readonly waitListEntries: number;
 }
 
+export const isTemporary = (outcome: Outcome): boolean =>
+  outcome.type === "refused" && ["busy", "queue-full"].includes(outcome.why);
+
 /** Whether the command retries an attempt that was rejected temporarily. */
 export const isLaterAttempt = (
   { again, deadline }: Command,
   { outcome, deadline: before }: { readonly outcome: Outcome; readonly deadline: number },
-): boolean =>
-  again === true && outcome.type === "refused" && ["busy", "queue-full"].includes(outcome.why) && deadline > before;
+): boolean => again === true && isTemporary(outcome) && deadline > before;

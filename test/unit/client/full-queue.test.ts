@@ -1,9 +1,11 @@
-/** Jobs that meet a full queue, against the real routes and a real store. */
+/** Jobs that meet a full queue, and puts that meet a frozen prefix, against the real routes and a real store. */
 import { describe, expect, it, vi } from "vitest";
 import { Synod } from "../../../src/client/index.ts";
 import { Store } from "../../../src/store/store.ts";
+import { SEMANTICS } from "../../../src/store/shared/semantics.ts";
 import { responseTo } from "../../support/gateway/http.ts";
 import { OneStore } from "../../support/gateway/one-store.ts";
+import { key } from "../../support/store/driver.ts";
 
 type Deliver = () => Promise<Response>;
 
@@ -34,7 +36,7 @@ async function queueWith(room: number, first: (deliver: Deliver) => Promise<Resp
     return names;
   };
   const remove = async (id: string): Promise<unknown> => other.cancelJob(id);
-  return { client, other, waiting, remove, old: old.id, repeatFirst: async () => copy?.() };
+  return { store, client, other, waiting, remove, old: old.id, repeatFirst: async () => copy?.() };
 }
 
 describe("[G6] [G12] after queue-full", () => {
@@ -106,4 +108,27 @@ it("[G12] the probe of a list that was added gets its result", async () => {
   client.enqueue("q", "x", { signal: gone.signal }).catch(() => undefined);
   expect(await client.enqueue("q", "y")).toMatchObject({ created: true });
   expect(await waiting()).toEqual(["old", "x", "y"]);
+});
+
+it.each([
+  ["is given up, so its late copy does not undo a later put", true, "later"],
+  ["is retried, and succeeds", false, "first"],
+])("[G6] [X6] a put that has met a move, which is then abandoned, %s", async (_, isGivenUp, value) => {
+  const gone = new AbortController();
+  let refusal = "";
+  const { store, client, repeatFirst } = await queueWith(0, async (deliver) => {
+    const move = { type: "move", prefix: key("b/"), condition: { type: "always" } } as const;
+    store.do({ ...move, record: { to: "shop", state: "frozen" } });
+    refusal = await (await deliver()).text();
+    store.do({ ...move, record: null });
+    if (isGivenUp) gone.abort();
+    throw new Error("the response is lost");
+  });
+  store.driver.semantics = SEMANTICS;
+
+  const [first] = await Promise.allSettled([client.put("b/1", "first", { signal: gone.signal })]);
+  if (isGivenUp) await client.put("b/1", "later");
+  await repeatFirst();
+  expect(refusal).toContain("prefix-frozen");
+  expect([first.status, (await client.get("b/1"))?.text()]).toEqual([isGivenUp ? "rejected" : "fulfilled", value]);
 });

@@ -116,3 +116,10 @@ it("[X6] a put without a lease gets its earlier refusal until it reaches a repli
   expect(attemptAt(replicaWith(1), 3)).toEqual(["frozen"]);
   expect(attemptAt(replicaWith(2), 4)).toEqual(["put"]);
 });
+
+it("[X6] [G6] another request under the id of a temporary refusal goes to the log, which makes that refusal final", () => {
+  const harness = refused();
+  harness.ask(1, { ...attempt(2), fingerprint: "POST /txn", operation: put("other", "") });
+  expect(harness.answer(1)).toBeNull();
+  expect(passedOn(harness)).toMatchObject([{ id: "key/k", fingerprint: "POST /txn" }]);
+});

@@ -5,7 +5,7 @@ import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
 import type { Command, Operation } from "../../../../src/store/shared/command.ts";
 import { logTime, requestId } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { put, remove, txn } from "../../../support/store/driver.ts";
+import { key, put, remove, txn } from "../../../support/store/driver.ts";
 import { deleteStep, transaction } from "../../../support/store/transactions.ts";
 import { members, ReplicaHarness } from "../harness.ts";
 
@@ -112,6 +112,15 @@ describe("a write beyond the quota", () => {
     replica.applies(replica.command(put("a", "2"), "w", "other"));
     replica.acceptorsHaveNothing();
     expect(replica.answer(1)).toMatchObject({ outcome: { type: "id-reused" } });
+  });
+
+  it("[X6] does not report its id as used up while a temporary refusal is stored under it", () => {
+    const replica = waiting();
+    const record = { to: "shop", state: "frozen" } as const;
+    replica.applies(replica.command({ type: "move", prefix: key("b/"), condition: { type: "always" }, record }, "m"));
+    replica.applies(replica.command(put("b/1", "2"), "w", "other"));
+    replica.acceptorsHaveNothing();
+    expect(replica.answer(1)).toMatchObject({ failure: "quota-exceeded" });
   });
 
   it("[O4] goes to another replica if the quota was raised meanwhile", () => {

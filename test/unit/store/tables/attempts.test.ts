@@ -1,6 +1,7 @@
 /** A retry after a temporary rejection is applied, and at most once. */
 import { describe, expect, test } from "vitest";
 import type { Command, Outcome } from "../../../../src/store/shared/command.ts";
+import { logSemantics } from "../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { logTime } from "../../../../src/support/brand.ts";
 import { Driver, enqueue, loadFrom, put } from "../../../support/store/driver.ts";
@@ -48,6 +49,16 @@ describe("[X6] a temporary rejection", () => {
     const copies = (one: Driver): readonly Outcome[] => one.apply(first, { ...first, again: true });
     expect(copies(driver)).toMatchObject([busy, busy]);
     expect(copies(loadFrom(driver))).toMatchObject([busy, busy]);
+  });
+
+  test.each([
+    [logSemantics.rulesOf0160, "joined"],
+    [logSemantics.rulesOf0170, "id-reused"],
+  ])("[L3] under semantics %i, a later attempt that follows another request is %s", (semantics, type) => {
+    const { driver, first } = refused();
+    driver.semantics = semantics;
+    driver.apply({ ...first, fingerprint: "POST /txn" });
+    expect(driver.apply(again(again(first)))).toMatchObject([{ type }]);
   });
 
   test("[X1] still reserves the id against other requests", () => {

@@ -1,9 +1,20 @@
-/** Twins of the outcomes that are reported during a restore. */
+/** Twins of the outcomes that are reported during a restore, and of those that replace a temporary refusal. */
 import type { Twin } from "../../twin.ts";
 
 const area = "dedup";
 
 export const outcomes: readonly Twin[] = [
+  {
+    name: "keeps-a-refusal-temporary",
+    area,
+    rule: "G6",
+    wrong: "An empty write leaves `prefix-frozen` stored, so a late copy is applied once the move is given up.",
+    file: "src/store/command-runner.ts",
+    find: "outcomes.makeFinal(command, known, now);",
+    replace: "",
+    check: "test/sim/property/given-up-writes.test.ts",
+    expected: /G6 a put that was given up has taken effect/,
+  },
   {
     name: "forgets-an-open-copy-during-a-restore",
     area,
