@@ -30,6 +30,12 @@ it.each<(data: StepData) => unknown>([
 
 it.each<[string, (data: StepData) => unknown, unknown]>([
   ["read the other results", ({ results, finished }) => [results["charge"], finished?.["charge"]], [1, null]],
+  ["iterate the results, which skips the omitted step", ({ results }) => Object.values(results), [1]],
+  [
+    "read `omitted` after a structuredClone",
+    (data) => [structuredClone(data.results), data.omitted],
+    [{ charge: 1 }, ["reserve"]],
+  ],
   ["copy the results", ({ results }) => ({ ...results, reserve: [] }), { charge: 1, reserve: [] }],
   ["assign the list", ({ results }) => Object.assign(results, { reserve: [2] }), { charge: 1, reserve: [2] }],
   ["write the data as JSON", (data) => JSON.parse(JSON.stringify(data)) as unknown, ofCleanUp],
@@ -56,6 +62,16 @@ it.each([
     reports.push(...queue.reported);
   }
   expect(reports).toMatchObject([{ failed: { retry: true, after: 3600 } }, { failed: { retry: false } }]);
+});
+
+it("[J105] a step's TypeError is an ordinary failure, because a failed fetch is one too", async () => {
+  const report = await reportOf(ofStep, () => Promise.reject(new TypeError("fetch failed")));
+  expect(report).toMatchObject({ failed: { message: "fetch failed", retry: true } });
+  expect(report).not.toHaveProperty("failed.after");
+});
+
+it("[J105] a step that returns an error which it has caught is done", async () => {
+  expect(await reportOf(ofStep, () => new Error("the mail has bounced"))).toHaveProperty("done");
 });
 
 it("[J111] the JSON of a clean-up's data keeps the lists that fit", async () => {

@@ -101,7 +101,7 @@ const meanings = {
   },
   "Synod-Attempt-Limit": {
     about:
-      "A worker can send `true` when it reports a failed attempt at a job. The response then has `attemptLimit`, the maximum number of attempts for that job. Synod needs two extra reads to find that number. The number is absent if those reads fail, or if the job is not retried because it was cancelled or replaced",
+      "A worker can send `true` with its reports. After a failed attempt or a refused renewal, the response then has `attemptLimit`, the maximum number of attempts for that job. Synod needs two extra reads to find that number. The number is absent if those reads fail, or if the job is not retried because it was cancelled or replaced",
     code: null,
   },
 } as const satisfies Readonly<Record<string, Meaning>>;

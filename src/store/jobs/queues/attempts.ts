@@ -16,7 +16,7 @@ import { revision, type LeaseId } from "../../../support/brand.ts";
 import { pauseAfter } from "../../../support/timing/back-off.ts";
 import { backOff, endBackoff, isRefusedAlone, noteAccepted } from "./push-backoff.ts";
 import { tendBy } from "./queue-timer.ts";
-import { isStopping, type Backoff, type JobRecord } from "../storage/record.ts";
+import { isInvalidCall, isStopping, type Backoff, type JobRecord } from "../storage/record.ts";
 import { positionOf } from "../storage/order.ts";
 import { shareOf } from "./share.ts";
 import { freeSuccessor } from "./successors.ts";
@@ -222,8 +222,15 @@ function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord
   if (!record.cancelling && (!retry || record.attempts >= mostAttempts(queue, record))) {
     return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
+  if (work.hasRulesOf0170 && !record.cancelling && isInvalidCall(record, failure.message)) noteInvalidCall(queue, job);
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
   delay(work, queue, job, { ...record, errors }, pauseMs);
+}
+
+/** J112: without this note, a read would have to search all delayed jobs for one that waits for a deployment. */
+function noteInvalidCall(queue: OpenQueue, job: JobName): void {
+  const others = queue.state.invalidCalls.filter((one) => one !== job);
+  queue.state = { ...queue.state, invalidCalls: [...others, job].slice(-limits.jobs.notedInvalidCalls) };
 }
 
 /** Ends the attempt, and lets the job wait for its next one. J11: an ordered group waits with it. */

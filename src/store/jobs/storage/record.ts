@@ -6,6 +6,7 @@ import { assert } from "../../../support/assert.ts";
 import type { Revision } from "../../../support/brand.ts";
 import { textOf, utf8, type BytesOrText } from "../../../support/bytes.ts";
 import { limits } from "../../../support/limits.ts";
+import { jobErrorPhrases } from "../../../support/text/phrases.ts";
 
 export const endedStates = ["done", "dead", "cancelled"] as const;
 export const jobStates = ["waiting", "running", ...endedStates] as const;
@@ -150,6 +151,10 @@ export const hasStarted = ({ attempts, token }: JobRecord): boolean => attempts 
 
 /** J36: the running attempt was told to stop. */
 export const isStopping = ({ cancelling, voidedBy }: JobRecord): boolean => cancelling || voidedBy !== null;
+
+/** J112: true if the job belongs to a step, and this error of its last attempt says that the step's code must change. */
+export const isInvalidCall = ({ part }: JobRecord, error: string): boolean =>
+  part !== null && error.startsWith(jobErrorPhrases.invalidCall);
 
 /** The log time from which a waiting job is ready. */
 export const waitsSince = ({ createdAt, readyAt }: JobRecord): number => Math.max(createdAt, readyAt);
@@ -330,6 +335,8 @@ export interface QueueState {
   readonly pushRecovered: number;
   /** J61: null until the first event is counted, and below semantics 7. */
   readonly throughput: Throughput | null;
+  /** J112: the last jobs that began to wait for a deployment, oldest first. They may have ended since. */
+  readonly invalidCalls: readonly string[];
 }
 
 export const newQueue: QueueState = {
@@ -358,6 +365,7 @@ export const newQueue: QueueState = {
   pushAccepted: 0,
   pushRecovered: 0,
   throughput: null,
+  invalidCalls: [],
 };
 
 function textWithoutDefaults<Of extends object>(value: Of, defaults: Of): string {

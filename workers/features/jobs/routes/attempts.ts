@@ -9,7 +9,7 @@ import { invalid, secondsSchema, wholeSchema } from "../../../http/bodies/fields
 import { about, fields, integer, named, type Json } from "../../../http/bodies/schemas.ts";
 import { also, needs } from "../../../http/routing/permissions.ts";
 import { oncePerBody, route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
-import { attemptLimitsOf } from "../attempt-limits.ts";
+import { attemptLimitsOf, countsAfterRenewals, type AttemptCounts } from "../attempt-limits.ts";
 import { reportAndClaim } from "../claims.ts";
 import * as jobs from "../jobs.ts";
 import { moveCodes, writeResponseHeaders, writeCodes, writeHeaders } from "../../../replica-client/route-parts.ts";
@@ -133,9 +133,14 @@ const reportedSchema = named(
       v.optional(v.literal(true)),
     ),
     attemptLimit: about(
-      "The number of attempts that the job may have in total. Present only if the report has `failed`, and the " +
-        "request has the header `Synod-Attempt-Limit: true`. Absent if the job is not retried because it was " +
-        "cancelled or replaced, or if Synod could not read the number",
+      "The number of attempts that the job may have in total. Present only if the request has the header " +
+        "`Synod-Attempt-Limit: true`, after `failed` or with `failedAttempts`. Absent if the job is not retried " +
+        "because it was cancelled or replaced, or if Synod could not read the number",
+      v.optional(integer),
+    ),
+    failedAttempts: about(
+      "How many attempts at the job have failed. Present only after a renewal, if all results have `attempt-lost`, " +
+        "and under the conditions of `attemptLimit`",
       v.optional(integer),
     ),
     jobs: about(
@@ -236,11 +241,15 @@ async function report({ request, body, context }: Call<typeof reportRoute>): Res
   const { checked, attempts, command } = reportOf({ body: value.attempts, context });
   const asked = request.headers.get("synod-attempt-limit") === "true" ? command.reports : [];
   if (value.claim === undefined) {
-    const [{ answer, headers }, attemptLimits] = await Promise.all([
+    const [{ answer, revision, headers }, attemptLimits] = await Promise.all([
       jobs.change(context, request.headers, requested, command, "reported"),
       attemptLimitsOf(context, asked),
     ]);
-    return jsonResponse(resultsToJson(checked, attempts[0], answer, attemptLimits), 200, headers);
+    const counts = new Map([
+      ...attemptLimits,
+      ...(await countsAfterRenewals(context, asked, answer.reports, revision)),
+    ]);
+    return jsonResponse(resultsToJson(checked, attempts[0], answer, counts), 200, headers);
   }
   const claim = claimIn(request, value.claim.queue, value.claim);
   const [{ reported, claimed }, attemptLimits] = await Promise.all([
@@ -267,7 +276,7 @@ function resultsToJson(
   checked: readonly Checked[],
   first: Attempt | undefined,
   { reports, added }: jobs.JobResultOf<"reported">,
-  attemptLimits: ReadonlyMap<string, number>,
+  counts: ReadonlyMap<string, AttemptCounts>,
 ) {
   // The command groups the follow-up jobs by queue, but the response must list them in the order of the request.
   const sent = added === undefined ? [] : [...followUpsByQueue(first).values()].flat();
@@ -281,8 +290,7 @@ function resultsToJson(
   const results = checked.map((one) => {
     const outcome = (one.report && outcomes.next().value) ?? "lost";
     if (one instanceof BadReport) return { id: one.id, ...reportedJson.lost, error: one.problem.message };
-    const attemptLimit = attemptLimits.get(one.id);
-    return { id: one.id, ...reportedJson[outcome], ...more, ...(attemptLimit !== undefined && { attemptLimit }) };
+    return { id: one.id, ...reportedJson[outcome], ...more, ...counts.get(one.id) };
   });
   return { results };
 }

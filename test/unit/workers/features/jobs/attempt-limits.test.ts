@@ -25,6 +25,8 @@ it.each([
     const reports = jobs.map(
       ({ id, token }) => ({ ...jobOfId(id), token, update: { type: "failed" } }) as AttemptReport,
     );
-    expect([...(await attemptLimitsOf(root.context, reports)).values()]).toEqual(limits);
+    expect([...(await attemptLimitsOf(root.context, reports)).values()]).toEqual(
+      limits.map((attemptLimit) => ({ attemptLimit })),
+    );
   },
 );
