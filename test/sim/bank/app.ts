@@ -1,7 +1,7 @@
-/** The shop: the code of the guide's saga, run by crashing workers or behind a push URL. */
+/** The shop: the code of the guide's saga with a list of items and a mail, run by crashing workers or behind a push URL. */
 import { stripTypeScriptTypes } from "node:module";
 import { runInThisContext } from "node:vm";
-import { SynodError, type RunningJob, type Step, type Synod } from "../../../src/client/index.ts";
+import { SynodError, type RunningJob, type Step, type StepData, type Synod } from "../../../src/client/index.ts";
 import { runPushed, type Push } from "../../../src/client/jobs/pushed.ts";
 import { defaultSettings } from "../../../src/store/jobs/storage/record.ts";
 import { outcomeHeader, toStatusReply } from "../../../src/wire/job-outcome.ts";
@@ -9,14 +9,16 @@ import { deliver } from "../../../workers/features/jobs/push.ts";
 import { freshIdentity } from "../../../workers/http/identity.ts";
 import { blocksOf } from "../../e2e/support/manual-page.ts";
 import { running } from "../library/client-process.ts";
-import { env, slowestMs, type Outside } from "./outside.ts";
+import { env, itemUrl, slowestMs, type Outside } from "./outside.ts";
 import type { Program, Town } from "./town.ts";
 
 export const workflow = "purchase";
 
+type Handler = (job: RunningJob, env: undefined, synod: Synod) => unknown;
+
 export interface Saga {
   readonly steps: Readonly<Record<string, Step>>;
-  readonly handlers: Readonly<Record<string, (job: RunningJob) => unknown>>;
+  readonly handlers: Readonly<Record<string, Handler>>;
 }
 
 /** Runs the code block of the guide, and collects what it defines. */
@@ -35,6 +37,40 @@ export async function sagaOfGuide({ fetch }: Outside): Promise<Saga> {
   const timeout = (ms: number): AbortSignal | undefined => running.getStore()?.abortAfter(ms);
   await code({ synod, fetch, process: { env }, AbortSignal: { timeout } });
   return { steps, handlers };
+}
+
+/** Reserves each item before the order is shipped, with the clean-up that the guide advises for a list. */
+export function withItems({ steps, handlers }: Saga, { fetch }: Outside, concurrency: number): Saga {
+  const send =
+    (method: string): Handler =>
+    async ({ data }) => {
+      const { input, item } = data as StepData<{ readonly number: number }, string>;
+      return fetch(itemUrl(input.number, item), { method });
+    };
+  return {
+    steps: {
+      ...steps,
+      reserve: { queue: "reserve", each: "input.items", attempts: 3 },
+      ship: { ...steps["ship"], after: ["charge", "reserve"] } as Step,
+      release: { queue: "release", each: "input.items", onFailure: true, concurrency },
+    },
+    handlers: { ...handlers, reserve: send("PUT"), release: send("DELETE") },
+  };
+}
+
+/** Adds a last step that sends a mail. While the deployment is wrong, it passes a priority that only Synod refuses. */
+export function withMail({ steps, handlers }: Saga, town: Town): Saga {
+  const confirm: Handler = async (job, _, synod) => {
+    const { number } = (job.data as StepData<{ readonly number: number }>).input;
+    const priority = town.deployment === "wrong" ? 10 : 9;
+    if (priority === 10) town.world.count("wrong-option");
+    if (number % 2 === 0) job.withResult({ jobs: [{ queue: "mail", data: number, priority }] });
+    else await synod.enqueue("mail", number, { priority });
+  };
+  return {
+    steps: { ...steps, confirm: { queue: "confirm", after: ["ship"], attempts: 4 } },
+    handlers: { ...handlers, confirm },
+  };
 }
 
 /** What a developer may add to the guide's `refund`, to save a needless call of the bank. */
@@ -85,7 +121,9 @@ export function startWorkers(town: Town, { handlers }: Saga): void {
   for (const name of ["worker-1", "worker-2"]) {
     keepRunning(town, name, async ({ synod }) => {
       const options = { worker: name, concurrency: 20, sigterm: false, onError: () => undefined };
-      const workers = Object.entries(handlers).map(([queue, handler]) => synod.work(queue, options, handler));
+      const workers = Object.entries(handlers).map(([queue, handler]) =>
+        synod.work(queue, options, (job) => handler(job, undefined, synod)),
+      );
       await Promise.all(workers.map(async ({ finished }) => finished));
     });
   }

@@ -1,6 +1,7 @@
 /**
  * Runs the guide's saga against a model of a bank and a warehouse. Responses are lost, the app crashes, steps are slow and
- * deadlines pass. Customers cancel, and an operator follows each advice.
+ * deadlines pass. The warehouse refuses single items, and a deployment has a wrong option.
+ * Customers cancel, and an operator follows each advice.
  */
 import { expect, it } from "vitest";
 import { firstSeed } from "../../support/seed.ts";
@@ -15,6 +16,7 @@ const required = [
   ...["done", "failed", "cancelled"].map((state) => `order-${state}`),
   ...["log-advises-retry", "log-advises-clean-up", "refusal-names-clean-up", "refusal-advises-new-run"],
   ...["app-crashed", "response-lost", "deadline-passed", "draft-refused", "DELETE-finds-done", "DELETE-finds-nothing"],
+  ...["item-stuck", "wrong-option", "attention-names-deployment"],
 ];
 
 it.for([

@@ -4,9 +4,9 @@ import { firstSeed } from "../../support/seed.ts";
 import { runShop } from "./run.ts";
 
 it.for(["workers", "pushed steps"])(
-  "[J31] [J33] [J99] on one day with %s, each order is paid and shipped once, or neither",
+  "[J31] [J33] [J99] [J105] [J112] on one day with %s, each order is paid and shipped once, or neither",
   async (delivery) => {
     const counts = await runShop(firstSeed, delivery === "pushed steps");
-    expect(Object.keys(counts)).toContain("order-done");
+    expect(Object.keys(counts)).toEqual(expect.arrayContaining(["order-done", "item-stuck", "wrong-option"]));
   },
 );

@@ -1,6 +1,7 @@
 /**
  * The bank and the warehouse, as the guide describes them. Each does its work once for an order number, and so ignores a
- * second request even after an undo. A request takes effect although its sender has crashed or hung up.
+ * second request even after an undo. A request takes effect although its sender has crashed or hung up. The warehouse also
+ * reserves single items. It always refuses to reserve some of them, and to release others.
  */
 import { running } from "../library/client-process.ts";
 import type { Town } from "./town.ts";
@@ -12,6 +13,16 @@ export const slowestMs = 11_000;
 
 const behaviours = ["works", "works", "works", "slow", "slow", "loses", "hangs", "down", "declines"] as const;
 type Behaviour = (typeof behaviours)[number];
+
+export const itemUrl = (number: number, item: string): string => `${env.WAREHOUSE_URL}/items/${number}/${item}`;
+
+/** An item's name says what the warehouse refuses. */
+export const itemKinds = { plain: "plain", soldOut: "sold-out", stuck: "stuck" } as const;
+
+function behaviourForItem(method: string, url: string): Behaviour {
+  const refused = method === "PUT" ? itemKinds.soldOut : itemKinds.stuck;
+  return url.endsWith(refused) ? "declines" : "works";
+}
 
 export class Outside {
   /** By URL, such as `http://bank/payments/7`. */
@@ -31,11 +42,15 @@ export class Outside {
     };
   }
 
+  isReserved(number: number, item: string): boolean {
+    return this.#work.get(itemUrl(number, item)) === "done";
+  }
+
   /** The `fetch` of the guide's handlers. */
   readonly fetch = async (url: string, { method = "GET", signal }: RequestInit): Promise<Response> => {
     const { world, rng } = this.#town;
     const sender = running.getStore();
-    const behaviour = this.#behaviourFor(`${method} ${url}`);
+    const behaviour = url.includes("/items/") ? behaviourForItem(method, url) : this.#behaviourFor(`${method} ${url}`);
     world.count(`service-${behaviour}`, `${method} ${url}`);
 
     const { promise, resolve, reject } = Promise.withResolvers<Response>();

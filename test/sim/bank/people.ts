@@ -1,14 +1,23 @@
 /** The customers, who order and cancel, and the operator, who does what the logs and errors advise. */
 import { SynodError, type Run, type Synod } from "../../../src/client/index.ts";
+import type { AttentionJson } from "../../../src/client/json-types.ts";
 import { workflow } from "./app.ts";
+import { itemKinds } from "./outside.ts";
 import type { Program, Town } from "./town.ts";
 
 export interface Order {
   readonly number: number;
+  readonly items: readonly string[];
   readonly deadline?: number;
   run?: Run;
   /** Synod has confirmed a cancel, so the order must not be shipped. */
   isCancelled?: boolean;
+}
+
+export function itemsOf({ rng }: Town): readonly string[] {
+  const kindOf = (): string =>
+    rng.chance(0.03) ? itemKinds.soldOut : rng.chance(0.15) ? itemKinds.stuck : itemKinds.plain;
+  return Array.from({ length: rng.whole(2, 4) }, (_, at) => `${at}-${kindOf()}`);
 }
 
 const refusalOf = async (call: Promise<unknown>): Promise<SynodError | null> =>
@@ -21,8 +30,10 @@ const refusalOf = async (call: Promise<unknown>): Promise<SynodError | null> =>
   );
 
 async function place(synod: Synod, order: Order): Promise<Run> {
-  const { number, deadline } = order;
-  order.run = await synod.workflow(workflow).start({ number, cents: 1200 }, { key: `order-${number}`, deadline });
+  const { number, items, deadline } = order;
+  order.run = await synod
+    .workflow(workflow)
+    .start({ number, items, cents: 1200 }, { key: `order-${number}`, deadline });
   return order.run;
 }
 
@@ -57,6 +68,8 @@ export class Operator {
   readonly #program: Program;
   readonly #orders: Order[];
   readonly #reordered = new Set<string>();
+  /** The runs whose `release` was repeated. A stuck item would advise that for ever. */
+  readonly #released = new Set<string>();
   /** The number of advices that the operator still follows. */
   busy = 0;
 
@@ -69,12 +82,28 @@ export class Operator {
   /** Types the command in a line of a worker's log, when the run has failed. */
   read(line: string): void {
     const [, id, from] = /synod run retry (\S+)(?: --from (\S+))?/.exec(line) ?? [];
-    if (id === undefined) return;
+    if (id === undefined || (from === "release" && this.#released.has(id))) return;
+    if (from === "release") this.#released.add(id);
     this.#town.world.count(from === undefined ? "log-advises-retry" : "log-advises-clean-up");
     this.#follow(async (synod) => {
       const run = synod.run(id);
       if ((await run.ended()).state === "failed") await this.#retry(run, from);
     });
+  }
+
+  /** Watches `/attention`. Once a step needs a deployment, the developer takes longer for it than the step's usual retries. */
+  async watchAttention({ synod, process, fetch }: Program): Promise<void> {
+    const { world } = this.#town;
+    for (; ; await process.sleep(10_000)) {
+      const response = await fetch("http://synod/attention", { signal: process.abortAfter(5_000) }).catch(() => null);
+      const { items = [] } = ((await response?.json().catch(() => null)) ?? {}) as Partial<AttentionJson>;
+      if (!items.some(({ name, message }) => name === "confirm" && message.includes("needs a deployment"))) continue;
+
+      world.count("attention-names-deployment");
+      if (this.#town.deployment === "wrong") await process.sleep(15_000);
+      this.#town.deployment = "mended";
+      for await (const { id } of synod.queue("confirm").jobs("waiting")) await refusalOf(synod.retryJob(id));
+    }
   }
 
   /** A crashed worker logs nothing, so the operator also retries each failed run that `/attention` counts. */
@@ -114,7 +143,7 @@ export class Operator {
     if (this.#reordered.has(run.id) || !this.#town.hasFaults) return;
     world.count("refusal-advises-new-run");
     this.#reordered.add(run.id);
-    const order = { number: this.#orders.length };
+    const order = { number: this.#orders.length, items: itemsOf(this.#town) };
     this.#orders.push(order);
     await place(this.#program.synod, order);
   }

@@ -2,9 +2,10 @@
 import { digestAtOnce, drawUuids } from "../../support/gateway/http.ts";
 import { replace, useVirtualGlobals } from "../library/globals.ts";
 import { useVirtualIntervals } from "../trouble/watched-process.ts";
-import { configureQueues, define, drafts, sagaOfGuide, startServer, startWorkers, workflow } from "./app.ts";
-import { Outside } from "./outside.ts";
-import { Operator, shop, type Order } from "./people.ts";
+import { configureQueues, define, drafts, sagaOfGuide, startServer, startWorkers } from "./app.ts";
+import { withItems, withMail, workflow } from "./app.ts";
+import { itemKinds, Outside } from "./outside.ts";
+import { itemsOf, Operator, shop, type Order } from "./people.ts";
 import { Town, type Program } from "./town.ts";
 
 const customers = 24;
@@ -16,9 +17,10 @@ export async function runShop(seed: number, isPushed: boolean): Promise<Readonly
   const town = new Town(seed);
   const { world, rng } = town;
   const outside = new Outside(town);
-  const saga = await sagaOfGuide(outside);
+  const saga = withMail(withItems(await sagaOfGuide(outside), outside, rng.pick([1, 2])), town);
   const orders: Order[] = Array.from({ length: customers }, (_, number) => ({
     number,
+    items: itemsOf(town),
     ...(rng.chance(0.3) && { deadline: rng.whole(1, 15) }),
   }));
   const operator = new Operator(town, orders);
@@ -50,6 +52,7 @@ export async function runShop(seed: number, isPushed: boolean): Promise<Readonly
   if (isPushed) globals.defer(replace(globalThis, "fetch", startServer(town, saga)));
   else startWorkers(town, saga);
 
+  town.start("monitor", async (program) => operator.watchAttention(program));
   world.after(faultsMs, () => town.heal());
   world.after(faultsMs / 2, () => operator.checkFailedRuns());
   await play("customers", async (program) => Promise.all(orders.map(async (order) => shop(town, program, order))));
@@ -65,7 +68,7 @@ async function awaitRuns({ synod }: Program): Promise<void> {
   for (const { id } of await Array.fromAsync(synod.workflow(workflow).runs())) await synod.run(id).ended();
 }
 
-async function audit({ world }: Town, outside: Outside, { number, run, isCancelled }: Order): Promise<void> {
+async function audit({ world }: Town, outside: Outside, { number, items, run, isCancelled }: Order): Promise<void> {
   const { state, error = "" } = (await run?.ended()) ?? {};
   const { isPaid, isShipped } = outside.stateOf(number);
   const order = `the order ${number}, whose run is ${state},`;
@@ -73,6 +76,15 @@ async function audit({ world }: Town, outside: Outside, { number, run, isCancell
   if (isPaid && !isShipped) throw new Error(`[bank] ${order} stays charged`);
   if (isShipped && isCancelled === true) throw new Error(`[bank] ${order} was cancelled, and is shipped`);
   if (isShipped !== (state === "done")) throw new Error(`[bank] ${order} is ${isShipped ? "" : "not "}shipped`);
+  if (error.startsWith("step confirm")) throw new Error(`[bank] ${order} was refunded for a wrong option: ${error}`);
+  for (const item of items) {
+    const isReserved = outside.isReserved(number, item);
+    if (isShipped && !isReserved) throw new Error(`[bank] ${order} is shipped without its item ${item}`);
+    if (isShipped || !isReserved) continue;
+    if (!item.endsWith(itemKinds.stuck)) throw new Error(`[bank] ${order} keeps its item ${item} reserved`);
+    if (!error.includes("clean-up is incomplete")) throw new Error(`[bank] ${order} hides its stuck item ${item}`);
+    world.count("item-stuck");
+  }
   world.count(`order-${state}`);
   if (error.includes("deadline")) world.count("deadline-passed");
 }

@@ -11,6 +11,7 @@ import { World } from "../world.ts";
 export interface Program {
   readonly process: ClientProcess;
   readonly synod: Synod;
+  readonly fetch: Link["fetch"];
 }
 
 const noWatchers = { onAcceptorStep: () => undefined, onReplicaStep: () => undefined };
@@ -20,6 +21,8 @@ export class Town {
   readonly rng: RandomStream;
   readonly cluster: Cluster;
   hasFaults = true;
+  /** The app's first code passes a wrong option. */
+  deployment: "wrong" | "mended" = "wrong";
   pushTarget: PushTarget = async () => ({ type: "released" });
   readonly #links: LinkConditions = {
     faults: ["response-lost", "response-reset", "response-doubled"],
@@ -45,7 +48,7 @@ export class Town {
     const stream = (): RandomStream => new RandomStream(this.rng.whole(1, 2 ** 31));
     const process = new ClientProcess(this.world, name, stream());
     const { fetch } = new Link(this.cluster, process, this.#links, stream());
-    const program = { process, synod: new Synod("http://synod", { fetch, timeout: 120 }) };
+    const program = { process, fetch, synod: new Synod("http://synod", { fetch, timeout: 120 }) };
     process.receive(0, () => void main(program).catch((error: unknown) => this.world.fail(error)));
     return program;
   }

@@ -14,6 +14,26 @@ const trustsMissingResults: Edit = {
 export const sagas: readonly Twin[] = [
   {
     ...ofBank,
+    name: "stops-a-clean-up-at-a-refused-item",
+    rule: "J31",
+    wrong: "A clean-up with `each` cancels its other jobs when one is dead, as an ordinary step does.",
+    file: "src/store/jobs/workflows/job-steps.ts",
+    find: "if (triesAll(run, step)) return continueCleanUp(run, step);",
+    replace: "",
+    expected: /\[bank\] .* keeps its item .* reserved/,
+  },
+  {
+    ...ofBank,
+    name: "waits-only-if-the-library-refuses",
+    rule: "J105",
+    wrong: "A step whose option only Synod refuses uses up its attempts at once, so its order is refunded.",
+    file: "src/client/jobs/outcome.ts",
+    find: "invalidCallCodes.has(error.code)",
+    replace: 'error.code === "invalid-argument"',
+    expected: /\[bank\] .* was refunded for a wrong option/,
+  },
+  {
+    ...ofBank,
     name: "retries-after-a-refund",
     rule: "J104",
     wrong: "A retry is refused only if a step has reported its work, so the advice of the log ships a refunded order.",
