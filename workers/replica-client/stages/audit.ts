@@ -9,6 +9,7 @@ import { Problem } from "../../http/responses/problems.ts";
 import { needsOfOperation } from "../permissions/message-needs.ts";
 import type { TxnOperation } from "../../../src/store/shared/transaction.ts";
 import { nodeOfRow } from "../../../src/services/keys.ts";
+import { auditedOutcome, type AuditedOutcome } from "./audited-outcome.ts";
 import type { Settled } from "./stage.ts";
 
 /** @returns `answer`, after the lines for the writes of `request` are in the log. */
@@ -65,7 +66,7 @@ const writtenBy = ({ operation }: WriteRequest, reply: ClientReply | Problem | n
   operation: operation.type === "jobs" ? `jobs:${operation.command.type}` : operation.type,
   changed: distinct(needsOfOperation(operation).map(firstOf).filter(isNamedChange)),
   nodes: nodesIn(operation),
-  ...resultOf(reply),
+  ...resultOf(operation, reply),
 });
 
 /** Logs one line. @param group writes with the same operation and outcome. @param sent the size of the whole batch. */
@@ -122,15 +123,8 @@ function nodesIn(one: Operation | TxnOperation): readonly string[] {
   return node === null ? [] : [node];
 }
 
-function resultOf(reply: ClientReply | Problem | null): { readonly outcome: string; readonly revision?: number } {
+function resultOf(operation: Operation, reply: ClientReply | Problem | null): AuditedOutcome {
   if (reply instanceof Problem) return { outcome: reply.options.outcome ?? "not-applied" };
   if (reply?.type === "failed") return { outcome: reply.outcome };
-  if (reply?.type !== "outcome") return { outcome: "unknown" };
-  const { outcome } = reply;
-  if (outcome.type === "refused" || !("revision" in outcome)) return { outcome: "not-applied" };
-  if (outcome.type === "permits" && outcome.retryAfterMs > 0) return { outcome: "not-applied" };
-  return {
-    outcome: outcome.type === "txn" && !outcome.succeeded ? "else-applied" : "applied",
-    revision: outcome.revision,
-  };
+  return reply?.type === "outcome" ? auditedOutcome(operation, reply.outcome) : { outcome: "unknown" };
 }

@@ -23,9 +23,9 @@ export const decisionCheckers: readonly Twin[] = [
     rule: "C1",
     wrong: "A proposer gets its own value back, although another was chosen.",
     file: "workers/features/decisions/decisions.ts",
-    find: "auditProposal(context, proposal.id, result);",
+    find: "auditProposal(context, proposal, result);",
     replace:
-      "auditProposal(context, proposal.id, result); if (!(result instanceof Error)) { results.set(proposal, { ...result, proposal: proposal.proposal }); continue; }",
+      "auditProposal(context, proposal, result); if (!(result instanceof Error)) { results.set(proposal, { ...result, proposal: proposal.proposal }); continue; }",
     check: "decision simulation",
     only: "decisions",
     expected: /\[C1\] decisions/,

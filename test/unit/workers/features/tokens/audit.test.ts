@@ -1,6 +1,7 @@
 /** The lines of the audit log, and how many log events they take. */
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ClientReply } from "../../../../../src/replica/messages.ts";
+import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
 import { requestId, revision } from "../../../../../src/support/brand.ts";
 import { encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { holdClaim } from "../../../../../workers/replica-client/held-claim.ts";
@@ -11,6 +12,7 @@ import { unauthorized } from "../../../../../workers/http/permissions/auth.ts";
 import * as changes from "../../../../../workers/features/tokens/changes.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 import { digestAtOnce } from "../../../../support/gateway/http.ts";
+import { Deployment as Regions } from "../regions/deployment.ts";
 import { always, codeFrom, Deployment, readsKeys, settingsWith, writesTokens } from "./deployment.ts";
 
 beforeEach(digestAtOnce);
@@ -69,6 +71,49 @@ describe("[Z19] the audit log", () => {
       { ...line, outcome: "applied" },
       { ...line, outcome: "not-applied" },
     ]);
+  });
+
+  it.each(["alice", "bob"])(
+    "has one winner of a decision, if the rival proposes %s at a new gateway",
+    async (value) => {
+      const regions = new Regions();
+      for (const proposed of ["alice", value]) {
+        const gateway = regions.gateway("wnam");
+        Object.assign(gateway.context, { client: clientAt("/decisions/d") });
+        await gateway.must("PUT /decisions/d", proposed);
+      }
+      const proposals = lines().filter(({ operation }) => operation === "propose");
+      expect(proposals.map(({ outcome }) => outcome)).toEqual(["applied", "not-applied"]);
+    },
+  );
+
+  it("has applied for no write that the store has refused with an ordinary result", async () => {
+    const { root, store } = audited();
+    store.driver.semantics = SEMANTICS;
+    const check = async (outcome: string, line: string, body?: object) => {
+      events = [];
+      const { json, text } = await root.send(line, body);
+      expect(lines().at(-1), `${line}: ${text}`).toMatchObject({ outcome });
+      return json;
+    };
+
+    const { id } = await check("applied", "POST /queues/q/jobs", { key: "k", data: 1 });
+    for (const data of [1, 2]) await check("not-applied", "POST /queues/q/jobs", { key: "k", data });
+    await check("not-applied", "POST /attempts", { attempts: [{ id, token: 99, done: 1 }] });
+    await check("applied", `DELETE /jobs/${String(id)}`);
+    await check("not-applied", `POST /jobs/${String(id)}/promote`);
+    await check("applied", `POST /jobs/${String(id)}/retry`);
+    await check("not-applied", "DELETE /jobs/q:999-0");
+
+    await check("applied", "PUT /workflows/w", { steps: { one: { queue: "q" } } });
+    const run = await check("applied", "POST /workflows/w/runs", { key: "k", input: 1 });
+    for (const input of [1, 2]) await check("not-applied", "POST /workflows/w/runs", { key: "k", input });
+    await check("not-applied", `POST /runs/${String(run["id"])}/retry`);
+    await check("applied", `DELETE /runs/${String(run["id"])}`);
+
+    await check("not-applied", "POST /schedules/s/start");
+    await check("applied", "PUT /schedules/s", { cron: "0 3 * * *", zone: "UTC", job: { queue: "q" } });
+    await check("not-applied", "POST /restore/staged/never-begun/finish", { pages: 0 });
   });
 
   it("has a line for a held claim only if the replica has applied it", async () => {
@@ -139,6 +184,11 @@ describe("[Z19] the audit log", () => {
     await gateway.root.must(`PUT /kv/${secret}`, "1");
     auditRefusal({ ...gateway.context, namespace: secret }, unauthorized("wrong"));
     expect(lines()).toMatchObject([{ resources: [written("[secret]")] }, { namespace: "[secret]" }]);
+  });
+
+  it("shows a secret of another system that is used as a key's name", async () => {
+    await audited().root.must("PUT /kv/sessions/a-visitors-cookie", "1");
+    expect(lines()).toMatchObject([{ resources: [written("sessions/a-visitors-cookie")] }]);
   });
 
   it("hides the root token, a known UUID and an escaped secret in a path, but no other UUID", async () => {
