@@ -16,6 +16,8 @@ export interface FetchedPage {
   readonly logTime: number;
   /** Only in the first page. See `Manifest`. */
   readonly history?: string;
+  /** True if this page of one region's votes has left out a damaged one. */
+  readonly lacksVotes?: boolean;
   readonly lines: readonly { readonly type: string; readonly space?: string }[];
   readonly cursor: string | null;
 }

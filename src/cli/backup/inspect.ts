@@ -27,6 +27,10 @@ export function contentsOf(manifest: Manifest): string {
   return [...counts, `${counted(totalLines(manifest), "line")} in ${counted(totalBytes(manifest), "byte")}`].join(", ");
 }
 
+/** The checksums of one replica's copy are right, although it may have less than the namespace had. */
+const gapsOf = ({ replica }: Manifest): string =>
+  replica === null ? "" : `. It is from ${replica} alone, and may lack decisions and the last writes`;
+
 export const jsonOfBackup = (place: BackupPlace, manifest: Manifest): object => ({
   ...place,
   time: manifest.time,
@@ -77,8 +81,9 @@ export async function inspect(
       }
       if (verb === "verify") await verifyWithProgress(session, { archive, place, manifest });
       const state = verb === "verify" ? "verified" : "finished";
-      session.report(`${labelOf(place)}  ${state}: ${contentsOf(manifest)}`, {
+      session.report(`${labelOf(place)}  ${state}: ${contentsOf(manifest)}${gapsOf(manifest)}`, {
         ...jsonOfBackup(place, manifest),
+        ...(manifest.replica !== null && { replica: manifest.replica }),
         state,
       });
       hasGood = true;

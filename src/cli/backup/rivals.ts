@@ -4,7 +4,7 @@
  * history, a "rival". Rivals also arise if two deployments write to one directory.
  */
 import { DamagedBackup, revisionOfBackup, timeOfBackup } from "../../backup/archive.ts";
-import { isSameHistory, supersedes, wasRestoredAfter } from "../../backup/history.ts";
+import { isSameHistory, wasRestoredAfter } from "../../backup/history.ts";
 import { readManifest } from "../../backup/manifest.ts";
 import { CommandError } from "../../program/errors.ts";
 import { systemNamespace } from "../../support/names/system-namespace.ts";
@@ -13,7 +13,7 @@ import type { Backup } from "./choose.ts";
 import { marksInArchives, sinceMark } from "./deleted.ts";
 import { contentsOf } from "./inspect.ts";
 import type { Order } from "./order.ts";
-import { hasData, rivalsOf } from "./recovery/history.ts";
+import { bestOfEachHistory, hasData, rivalsOf } from "./recovery/history.ts";
 import { collectSources, type Sources } from "./recovery/sources.ts";
 import { labelOf } from "./session.ts";
 
@@ -64,10 +64,7 @@ export async function findRivals(backup: Backup): Promise<Sources & { readonly r
   const mayBeDeleted = place.namespace !== systemNamespace && rivalsOf(backup, all.backups).length > 0;
   const markedAt = mayBeDeleted ? (await marksInArchives([archive])).get(place.namespace) : undefined;
   const sources = sinceMark(all, markedAt);
-  const rivals: Backup[] = [];
-  for (const one of rivalsOf(backup, sources.backups).filter(hasData))
-    if (!rivals.some((better) => supersedes(better.manifest, one.manifest))) rivals.push(one);
-  return { ...sources, rivals };
+  return { ...sources, rivals: bestOfEachHistory(rivalsOf(backup, sources.backups)) };
 }
 
 /** True if the revisions never went back, and the oldest backup that may be a rival is none. */

@@ -14,3 +14,11 @@ export const hasData = ({ manifest }: Backup): boolean =>
 /** The backups of other histories that `chosen` does not supersede. */
 export const rivalsOf = ({ manifest: chosen }: Backup, backups: readonly Backup[]): readonly Backup[] =>
   backups.filter(({ manifest }) => !isSameHistory(chosen, manifest) && !supersedes(chosen, manifest));
+
+/** One backup for each history that has data. @param backups the one with the highest revision comes first. */
+export function bestOfEachHistory(backups: readonly Backup[]): readonly Backup[] {
+  const best: Backup[] = [];
+  for (const one of backups.filter(hasData))
+    if (!best.some((better) => supersedes(better.manifest, one.manifest))) best.push(one);
+  return best;
+}

@@ -1,6 +1,7 @@
 /** The plan of one namespace's recovery, in words and as JSON. Pure. */
 import { systemNamespace } from "../../../support/names/system-namespace.ts";
 import { contentsOf, jsonOfBackup } from "../inspect.ts";
+import type { SavedBackup } from "../saving.ts";
 import { labelOf } from "../session.ts";
 import type { NamespaceCondition } from "./examine.ts";
 import type { Choice } from "./sources.ts";
@@ -8,6 +9,8 @@ import type { Choice } from "./sources.ts";
 export interface RecoveryPlan extends Choice {
   readonly namespace: string;
   readonly condition: NamespaceCondition;
+  /** The copies of the surviving replicas that this run has saved. */
+  readonly saved: readonly SavedBackup[];
   /** True if the operator has named the source. */
   readonly isNamed: boolean;
   readonly pausesJobs: boolean;
@@ -21,7 +24,7 @@ const iso = (time: number): string => new Date(time).toISOString();
 function problemOf({ type, lost, revision }: NamespaceCondition): string {
   if (type === "unused") return "no region has its data";
   if (type === "closed") return "an earlier recovery was interrupted";
-  if (type === "working") return `it has started empty, and is at revision ${revision}`;
+  if (type === "working") return `it works at revision ${revision}, but has started empty or is in another deployment`;
   return lost.length === 0 ? "it has no majority" : `it has no majority; the data in ${lost.join(", ")} is lost`;
 }
 
@@ -47,7 +50,14 @@ function lossesOf(plan: RecoveryPlan): readonly string[] {
   const chosen = decisions.find(({ manifest }) => manifest.replica === null);
   const since = chosen === undefined ? "" : ` since ${iso(chosen.manifest.time)}`;
   const hasVotes = needsAcceptors(plan) || copies.length > 0;
-  return [writes, ...passedOver, `decisions${since}${hasVotes ? " for which no surviving region has voted" : ""}`];
+  const unvoted = `decisions${since}${hasVotes ? " for which no surviving region has voted" : ""}`;
+  const damaged = plan.saved
+    .filter(({ lacksVotes }) => lacksVotes)
+    .map(
+      ({ manifest }) =>
+        `each decision whose vote in ${manifest.replica} is damaged. Unless another source has it, its id is open again`,
+    );
+  return [writes, ...passedOver, unvoted, ...damaged];
 }
 
 export function describePlan(plan: RecoveryPlan): string {

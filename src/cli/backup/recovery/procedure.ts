@@ -11,7 +11,6 @@ import { skippedAsDeleted } from "../../../support/text/deletion.ts";
 import { CommandError } from "../../../program/errors.ts";
 import { limits } from "../../../support/limits.ts";
 import { showProgress } from "../../progress.ts";
-import { quoted } from "../../quoted.ts";
 import type { Backup } from "../choose.ts";
 import { isDeleted, marksIn, marksInArchives, sinceMark, type Marks } from "../deleted.ts";
 import { listedIn, listSpace, markedIn, namesIn, recordsIn, recordsOfSystem } from "../saving.ts";
@@ -19,9 +18,10 @@ import { isLastRestored, readPosition, sendBackup } from "../sending.ts";
 import { labelOf, nullIfNotRoot, type BackupSession } from "../session.ts";
 import { examine, type NamespaceCondition } from "./examine.ts";
 import { rivalsOf } from "./history.ts";
+import { inOneHistory } from "./one-history.ts";
 import { findPassedOver, howToRestore } from "./passed-over.ts";
 import { needsAcceptors, type RecoveryPlan } from "./plan.ts";
-import { chooseSource, collectSources, inOneHistory, reportDamage, saveSurvivors } from "./sources.ts";
+import { chooseSource, collectSources, reportDamage, saveSurvivors } from "./sources.ts";
 import type { Archives, Sources } from "./sources.ts";
 
 export interface Recovery extends Archives {
@@ -161,11 +161,8 @@ async function planFor(
   }
   if (type === "unused" && survivors.length > 0)
     throw new CommandError("all acceptors are lost. Run synod recover on a new deployment, with the same directory");
-  const howToChoose = (backup: Backup): string =>
-    present === undefined
-      ? `To use it, run this command again with --backup ${quoted(labelOf(backup.place))}`
-      : howToRestore(session, backup);
-  const usable = named === null ? inOneHistory(sources, howToChoose) : beside(named, sources);
+  const usable =
+    named === null ? inOneHistory(session, sources, { survivors: saved, present }) : beside(named, sources);
   const choice = await chooseSource(session, usable, named);
   if (choice === null) {
     throw new CommandError(
@@ -174,7 +171,14 @@ async function planFor(
         : "no replica has its data, and there is no backup of it. Give the directory that has one, or add --stored",
     );
   }
-  found.plans.push({ ...choice, namespace, condition, isNamed: named !== null, pausesJobs: recovery.pausesJobs });
+  found.plans.push({
+    ...choice,
+    namespace,
+    condition,
+    saved,
+    isNamed: named !== null,
+    pausesJobs: recovery.pausesJobs,
+  });
 }
 
 /** Y20: the marks that apply. They are read here only if the survey of the system namespace has not read them. */

@@ -189,11 +189,38 @@ describe("a recovery", () => {
       await put("new", writes);
       await http("PUT n/decisions/d", "eve");
       wipe(lost);
-      await must(await refuses(name));
+      // The survivor is the first choice.
+      const ofSurvivor = await refuses(name);
+      await must(writes === 1 ? `recover b --yes --backup n/${name}` : ofSurvivor);
       expect(await http("GET n/kv/k")).toBe(writes === 1 ? "old" : "new");
       // Y6
       expect(await http("GET n/decisions/d")).toContain('"eve"');
       await must("recover b");
+    },
+  );
+
+  it.each([true, false])(
+    "[Y16] says which source is its own, beside those of two test servers (the majority is lost: %s)",
+    async (isLost) => {
+      const { lost, http, run, must, save, wipe, put, backUp } = withHistories();
+      await put("test", 9);
+      await save("backup b --namespace n --no-tokens --replica weur");
+      wipe();
+      await put("test", 6);
+      await backUp();
+      wipe();
+      await put("production");
+      await backUp();
+      await put("latest");
+      if (isLost) wipe(lost);
+
+      const { code, text } = await run("recover b --yes --namespace n");
+      const [own = "", ...others] = text.split("\n- ").slice(1);
+      const foreign = expect.stringContaining("a backup of other data, which would replace") as string;
+      expect([code, others]).toEqual([1, [foreign, foreign]]);
+      expect(own).toMatch(isLost ? /the surviving replica in weur/ : /the present data.*move the other backups away$/);
+      if (isLost) await must(`recover b --yes --namespace n ${/--backup \S+/.exec(own)?.[0]}`);
+      expect(await http("GET n/kv/k")).toBe("latest");
     },
   );
 

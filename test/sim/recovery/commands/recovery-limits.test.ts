@@ -103,7 +103,7 @@ describe("the sources of a recovery", { timeout: 300_000 }, () => {
     await save("backup b --namespace n");
     for (const region of lost) deployment.wipe(region);
     const { code, text } = await run("recover b --yes --namespace n", isChange);
-    expect([code, text]).toEqual([1, expect.stringMatching(/different histories.*--backup/)]);
+    expect([code, text]).toEqual([1, expect.stringMatching(/different histories.*--backup/s)]);
     await must(`recover b --yes --namespace n --backup ${readdirSync("b/n")[1]}`);
     expect(await http("GET n/kv/k")).toBe("second");
   });

@@ -3,6 +3,7 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
+import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
 import { votePage } from "../../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { first, five } from "../../../unit/workers/features/regions/deployment.ts";
 import { advisedIn, isChange, setUp, type Kill } from "../../../unit/backup/operator.ts";
@@ -82,22 +83,42 @@ describe("a recovery", { timeout: 300_000 }, () => {
     expect(await http("GET ahead/kv/k")).toBe("new");
   });
 
-  it.each(["a", "b"])("[D4] keeps a survivor's other decisions if its row of %s is damaged", async (damaged) => {
+  it.each(["a", "b", "c"])(
+    "[D4] [Y13] keeps a survivor's other decisions if its row of %s is damaged, and says so",
+    async (damaged) => {
+      const { deployment, http, must, lost } = setUp();
+      const ids = ["a", "b", "c"];
+      await http("PUT n/kv/k", "v");
+      for (const id of ids) await http(`PUT n/decisions/${id}`, "1700");
+      const change = "UPDATE decisions SET value = replace(value, '1700', '9700') WHERE id = ?";
+      deployment.acceptorSql("weur").all(change, `decision/${damaged}`);
+      deployment.restart("weur");
+      for (const region of lost) deployment.wipe(region);
+
+      const saved = await deployment.until(
+        votePage(deployment.gateway("weur").context, "weur", ids[ids.indexOf(damaged) - 1] ?? null),
+      );
+      expect(saved.decisions.map(({ id }) => id)).toEqual(ids.filter((id) => id > damaged));
+      const text = await must("recover b --yes --namespace n");
+      expect(text).toMatch(/a decision is missing[^]*may be lost: each decision whose vote in weur is damaged/);
+      expect(text).not.toContain("verified");
+      for (const id of ids) expect(await http(`GET n/decisions/${id}`)).toContain(id === damaged ? "404" : '"1700"');
+
+      for (const line of ["backup verify b", "restore b --namespace copy --from n"])
+        expect(await must(line), line).toContain("from weur alone, and may lack decisions");
+    },
+  );
+
+  it("[Y13] reports no missing decision if the survivor's damage is elsewhere", async () => {
     const { deployment, http, must, lost } = setUp();
-    const ids = ["a", "b", "c"];
     await http("PUT n/kv/k", "v");
-    for (const id of ids) await http(`PUT n/decisions/${id}`, "1700");
-    const change = "UPDATE decisions SET value = replace(value, '1700', '9700') WHERE id = ?";
-    deployment.acceptorSql("weur").all(change, `decision/${damaged}`);
+    await http("PUT n/decisions/a", "1700");
+    new AcceptorStorage(deployment.acceptorSql("weur")).recordDamage();
     deployment.restart("weur");
     for (const region of lost) deployment.wipe(region);
 
-    const saved = await deployment.until(
-      votePage(deployment.gateway("weur").context, "weur", damaged === "a" ? null : "a"),
-    );
-    expect(saved.decisions.map(({ id }) => id)).toEqual(ids.filter((id) => id > damaged));
-    await must("recover b --yes --namespace n");
-    for (const id of ids) expect(await http(`GET n/decisions/${id}`)).toContain(id === damaged ? "404" : '"1700"');
+    expect(await http("GET n/status")).toContain("damaged-acceptor");
+    expect(await must("recover b --yes --namespace n")).not.toContain("damaged");
   });
 
   it("[Y13] waits for a region that is busy for a while, before and after the plan", async () => {
