@@ -5,7 +5,7 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { Synod } from "../../../../src/client/index.ts";
 import gateway from "../../../../workers/gateway.ts";
 import { lower } from "../../../support/lower-limits.ts";
-import { freshNamespace, get, put } from "../../api.ts";
+import { freshNamespace, get, put, send } from "../../api.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
 import { createToken } from "../../tokens.ts";
 
@@ -55,6 +55,21 @@ it("[Z40] a write whose body arrives after that time is refused", async () => {
   });
   expect((await asRoot(`${ns}/kv/a`, {}, { method: "PUT", body })).ok).toBe(false);
   expect((await get(`${ns}/kv/a`)).status).toBe(404);
+});
+
+it("[Z40] a wait for a lock of etcd's API outlasts that time and the token, and gets the lock", async () => {
+  const ns = freshNamespace();
+  const call = async (path: string, json: object) =>
+    asRoot(`${ns}/v3/${path}`, {}, { method: "POST", body: JSON.stringify(json) });
+  for (const ID of ["1", "2"]) await call("lease/grant", { ID, TTL: 600 });
+  await (await call("lock/lock", { name: btoa("l"), lease: "1" })).text();
+  const waiting = call("lock/lock", { name: btoa("l"), lease: "2" }).then(async (response) => response.text());
+  await expect.poll(async () => (await get(`${ns}/kv/l/2`)).status).toBe(200);
+
+  rootToken = replaced;
+  await scheduler.wait(2 * lifeMs + 200);
+  await send("DELETE", `${ns}/kv/l/1`);
+  expect(await waiting).toContain(`"key":"${btoa("l/2")}"`);
 });
 
 it("[Z40] an idle pipeline is told to reconnect, and its writes are answered until the forced end", async () => {

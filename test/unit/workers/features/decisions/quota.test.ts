@@ -74,6 +74,16 @@ it("[O10] a quota refuses new decisions, and earlier ones stay readable and prop
   expect(await deployment.propose(2)).toBe(2);
 });
 
+it("[O10] each new gateway passes a reached quota with its first proposal", async () => {
+  const deployment = new Deployment();
+  await deployment.setQuota({ bytes });
+  expect(await deployment.propose(17)).toBe(16);
+  for (const _ of [1, 2]) {
+    deployment.context = { ...deployment.context, memory: new Memory() };
+    expect([await deployment.propose(1), await deployment.propose(2)]).toEqual([1, 0]);
+  }
+});
+
 it("[O10] a quota with `decisions: false` does not bound decisions, and is seldom read", async () => {
   const deployment = new Deployment();
   await deployment.setQuota({ bytes, decisions: false });

@@ -64,6 +64,21 @@ it("[N10] [G5] a watch throws reset for such a store", async () => {
   await eventually(() => ended).toMatchObject({ code: "reset" });
 });
 
+it("[N10] a saved place names no history, so a new watch continues there in such a store", async () => {
+  const { deployment, synod, putAll, refill } = setUp();
+  await putAll(["other", "other", "c/old"]);
+  const earlier = synod.watch({ prefix: "c/" }, { after: 1 });
+  const saved = (await deployment.until(earlier.next())).value?.place ?? expect.fail("a change has a place");
+  await earlier.return();
+
+  await refill();
+  await putAll(["c/later"]);
+  const watch = synod.watch({ prefix: "c/" }, { place: saved });
+  // It has missed `c/new`, and the loss of `c/old`.
+  expect((await deployment.until(watch.next())).value).toMatchObject({ type: "put", key: "c/later" });
+  await watch.return();
+});
+
 it("[N10] [O11] copies lose the keys that move away, and get them back when the move is cancelled", async () => {
   const { deployment, operator, synod, site, eventually, putAll } = setUp();
   await putAll(["c/billing/a", "c/b", "d/a"]);

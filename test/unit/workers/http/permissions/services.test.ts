@@ -301,3 +301,14 @@ it("[S15] a token that may only write a service renews and removes an instance w
   expect(await token.must("POST /services", { renew }, headers)).toMatchObject({ renew: [{ status: 200 }] });
   expect(await token.must("DELETE /services/web/web-1", undefined, headers)).toMatchObject({ deleted: true });
 });
+
+it("[S15] a token that may only write a service can confirm the port of an instance", async () => {
+  const gateway = new Gateway();
+  await gateway.root.must("PUT /services/web/web-1", at, { "synod-registration": "owner@192.0.2.1:80" });
+  const token = gateway.token(services("write", "web"));
+  const renewAs = async (port: number) => {
+    const renew = [{ service: "web", instance: "web-1" }];
+    return token.must("POST /services", { renew }, { "synod-registration": `other@192.0.2.1:${port}` });
+  };
+  expect([await renewAs(80), await renewAs(81)]).toMatchObject([200, 409].map((status) => ({ renew: [{ status }] })));
+});
