@@ -46,8 +46,16 @@ export class NodeSql implements Sql {
 
   /** Changes bytes of the database, as a disk does. SQLite is not told. */
   changeFile(change: (file: Buffer) => void): void {
-    const file = Buffer.from(this.#database.serialize());
+    const file = this.serialize();
     change(file);
+    this.replaceFile(file);
+  }
+
+  serialize(): Buffer {
+    return Buffer.from(this.#database.serialize());
+  }
+
+  replaceFile(file: Buffer): void {
     this.#prepared.clear();
     this.#database.deserialize(file);
   }

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { apiDocument, operationsOf, type ApiDocument, type Content } from "../../../scripts/api/document.ts";
 import { generatedFiles } from "../../../scripts/api/generated.ts";
 import { sections } from "../../../scripts/api/library/contents.ts";
+import { warningKinds } from "../../../src/support/text/warnings.ts";
 import { openApiText } from "../../../workers/features/openapi/routes/document.js";
 
 const document = JSON.parse(openApiText) as ApiDocument;
@@ -14,6 +15,16 @@ const files = await generatedFiles();
 
 it.each(files)("$path is up to date; if not, run `npm run api`", ({ current, generated }) => {
   expect(current.split("\n")).toEqual(generated.split("\n"));
+});
+
+it.each(files.filter(({ path }) => path.endsWith(".md")))("$path shows no missing value", ({ generated }) => {
+  // The library's signatures have `undefined` as a type, but no table has it as a value.
+  expect(generated).not.toMatch(/^\|.*(`undefined`|\| undefined\b|\bundefined \|)|\[object |\bNaN\b/m);
+});
+
+it("the manual lists each kind of warning", () => {
+  const page = files.find(({ path }) => basename(path) === "metrics.md")?.generated ?? "";
+  expect(warningKinds().filter((kind) => !page.includes(`\`${kind}\``))).toEqual([]);
 });
 
 it.each(sections)("the library's section $name stands once in the manual, in $page.md", ({ name, page }) => {

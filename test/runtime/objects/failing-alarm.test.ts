@@ -15,7 +15,10 @@ it("[E6] an alarm that cannot start its replica sets the next one", async () => 
   await evictDurableObject(replica);
   expect(await runDurableObjectAlarm(replica)).toBe(true);
   expect(await runInDurableObject(replica, async (_, { storage }) => storage.getAlarm())).not.toBeNull();
-  const place = await (replica as unknown as { place(): Promise<string> }).place();
+  const place = await (replica as unknown as { place(address: object): Promise<string> }).place({
+    namespace: "",
+    region: "wnam",
+  });
   expect(JSON.parse(place)).toMatchObject({ alarm: { kind: "failed" } });
   await runInDurableObject(replica, async (_, { storage }) => storage.deleteAlarm());
 });

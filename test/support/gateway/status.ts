@@ -12,6 +12,7 @@ export const voter = {
   inheriting: false,
   behind: [],
   isDamaged: false,
+  damagedFiles: {},
   decisionsMark: "0/0",
   counter: 1,
   promised: null,

@@ -6,6 +6,7 @@ import type { RequestContext } from "../../context.ts";
 import { acceptorStatus } from "../../replica-client/objects.ts";
 import { findSet } from "../decisions/acceptor-set/acceptors.ts";
 import { decisionDeadline } from "../decisions/proposing/decide.ts";
+import { damageWarnings } from "../regions/damage.ts";
 import { setToJson } from "../regions/survey.ts";
 
 export interface AcceptorReport {
@@ -17,13 +18,14 @@ export interface AcceptorReport {
   readonly mark: string | null;
   /** True if all copies of the decisions together may exceed one page of a backup. */
   readonly isLarge: boolean;
-  readonly hasLostAcceptor: boolean;
+  /** True if an acceptor has lost its data, or if a row or a file is known to be damaged. */
+  readonly needsRepair: boolean;
 }
 
 /** @throws {Problem} like `findSet`. */
 export async function acceptorReport(context: RequestContext): Promise<AcceptorReport> {
   const set = await findSet(context, "lookup", decisionDeadline(context));
-  if (set === null) return { mark: null, isLarge: false, hasLostAcceptor: false };
+  if (set === null) return { mark: null, isLarge: false, needsRepair: false };
   const regions = set.members.map(({ region }) => region as LocationHint);
   const acceptors = await Promise.all(regions.map(async (region) => acceptorStatus(context, region, set.current.plan)));
   const voters = acceptors.filter((one) => one?.identity.type === "enrolled" && !one.inheriting);
@@ -31,10 +33,10 @@ export async function acceptorReport(context: RequestContext): Promise<AcceptorR
   const sizes = voters.flatMap((one) => one?.decisionBytes ?? one?.databaseBytes ?? []);
   // A minority may have missed all decisions.
   const isSizeKnown = sizes.length > regions.length / 2;
-  const { lost } = setToJson({ set: set.current, regions, acceptors, replicas: [], unreachable: [] });
+  const found = { set: set.current, regions, acceptors, replicas: [], unreachable: [] };
   return {
     mark: marks.length === regions.length ? [setDigest(set.members), ...marks].join(" ") : null,
     isLarge: !isSizeKnown || Math.max(...sizes) * regions.length > limits.backup.backupPageBytes,
-    hasLostAcceptor: lost.length > 0,
+    needsRepair: setToJson(found).lost.length > 0 || damageWarnings(context, found).length > 0,
   };
 }

@@ -66,7 +66,7 @@ export async function backUpAll(
     keptMs,
     lock: newLock(),
     hasRoom: () => hasRoom(1),
-    onLostAcceptor: (namespace) => void run.damaged.push(namespace),
+    onDamage: (namespace) => void run.damaged.push(namespace),
   };
   const save = async (namespace: string, { isAlone }: { readonly isAlone: boolean }): Promise<void> => {
     const turn = new Turn(inNamespace(context, namespace), shared, records.get(namespace) ?? {}, isAlone);

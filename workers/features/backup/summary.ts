@@ -23,7 +23,7 @@ export interface RunSummary {
   readonly saved: number;
   readonly failed: Sample;
   readonly postponed: Sample;
-  /** The namespaces that have lost an acceptor. */
+  /** The namespaces that have lost an acceptor, or have a damaged row or file. */
   readonly damaged: Sample;
   /** How many tokens `expiringTokens` found when the run began. */
   readonly expiringTokens: number;
@@ -82,7 +82,8 @@ export function summaryWarnings({ time, failed, postponed, damaged, subrequests 
   if (failed.count > 0) add(`failed for ${namesIn(failed)}: \`${cause}\` shows the cause`, cause);
   if (postponed.count > 0)
     add(`postponed ${namesIn(postponed)}: ${cureOfPostponing(subrequests)}`, "synod backup DIR --all");
-  if (damaged.count > 0) add(`found a lost acceptor in ${namesIn(damaged)}: \`${repair}\` shows the repair`, repair);
+  if (damaged.count > 0)
+    add(`found damage or a lost acceptor in ${namesIn(damaged)}: \`${repair}\` shows the repair`, repair);
   return warnings;
 }
 
