@@ -18,14 +18,15 @@ const dataCentreOf = (region: string): string =>
 export async function limitedFetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
   const host = currentHost();
   if (host === undefined) throw new Error("fetch outside of a request or an object");
-  const headers = new Headers(init?.headers);
+  const given = init ?? (input instanceof Request ? input : undefined);
+  const headers = new Headers(given?.headers);
   headers.set(invocationsLeftHeader, String(host.countFetch()));
   const url = new URL(input instanceof Request ? input.url : input);
   if (url.href === traceUrl) return new Response(`colo=${dataCentreOf(host.identity.region)}\n`);
   if (state.switches.sameZone.includes(url.origin)) return new Response("error code: 1042", { status: 404 });
   requireLoopback(url.hostname);
   const response = host.connection(async () => real.fetch(input, { ...init, headers }));
-  return host.delivered(init?.signal ? Promise.race([response, aborted(init.signal)]) : response);
+  return host.delivered(given?.signal ? Promise.race([response, aborted(given.signal)]) : response);
 }
 
 /** A request that waits for a connection can be aborted too. */
