@@ -50,7 +50,8 @@ export function withItems({ steps, handlers }: Saga, { fetch }: Outside, concurr
   return {
     steps: {
       ...steps,
-      reserve: { queue: "reserve", each: "input.items", attempts: 3 },
+      // After the charge, so that a run can fail without any job that is done.
+      reserve: { queue: "reserve", each: "input.items", after: ["charge"], attempts: 3 },
       ship: { ...steps["ship"], after: ["charge", "reserve"] } as Step,
       release: { queue: "release", each: "input.items", onFailure: true, concurrency },
     },

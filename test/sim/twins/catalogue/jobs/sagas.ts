@@ -109,7 +109,7 @@ export const sagas: readonly Twin[] = [
     file: steering,
     find: 'run.record.lostKey ? "conflict" : resumeCleanUp(run, null)',
     replace: '"unchanged"',
-    expected: /\[bank\] .* (stays charged|is shipped)/,
+    expected: /\[bank\] .* (stays charged|is shipped|keeps its item)/,
   },
   {
     ...ofBank,
@@ -119,6 +119,6 @@ export const sagas: readonly Twin[] = [
     file: "src/store/jobs/workflows/retention.ts",
     find: " && !isCleanedUp(run)",
     replace: "",
-    expected: /\[bank\] .* is shipped/,
+    expected: /\[bank\] .* is (not )?shipped/,
   },
 ];
