@@ -9,11 +9,18 @@ const mergePatchType = "application/merge-patch+json";
 
 export const isMergePatch = ({ headers }: Request): boolean => mediaTypeOf(headers) === mergePatchType;
 
-/** The patch's own media type is accepted beside that of JSON. */
-export function mergePatchBody<T extends object>(schema: v.GenericSchema<unknown, T>): RequestBody<ParsedJson<T>> {
+/**
+ * The patch's own media type is accepted beside that of JSON.
+ * @param partial replaces `schema` for that media type, if `schema` demands fields that the stored object can supply.
+ */
+export function mergePatchBody<T extends object>(
+  schema: v.GenericSchema<unknown, T>,
+  partial = schema,
+): RequestBody<ParsedJson<T>> {
   const read = async (request: Request): Promise<ParsedJson<T>> => {
-    if (!isMergePatch(request)) requireJson(request, `${mergePatchType}, application/json`);
-    const parsed = parsedJson(schema, await bodyOf(request, limits.requests.jsonBodyBytes));
+    const merges = isMergePatch(request);
+    if (!merges) requireJson(request, `${mergePatchType}, application/json`);
+    const parsed = parsedJson(merges ? partial : schema, await bodyOf(request, limits.requests.jsonBodyBytes));
     refuseListsForObjects(parsed);
     return parsed;
   };

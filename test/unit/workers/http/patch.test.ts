@@ -57,3 +57,24 @@ it.each([
   expect(settings).toMatchObject({ attempts: 9, timeout: null, backoff });
   expect(settings.push.headerNames.toSorted()).toEqual(headerNames);
 });
+
+it.each(["rate", "ratePerGroup"])("a merge patch changes one field of a queue's %s", async (name) => {
+  const send = gateway();
+  const patch = async (type: string): Promise<unknown> =>
+    (await send("PATCH", queue, { [name]: { jobs: 5 } }, type)).json();
+  const lacksPer = { code: "invalid-body", detail: expect.stringMatching(new RegExp(`${name}.*per`)) as string };
+  expect(await patch(mergePatch)).toMatchObject(lacksPer);
+
+  await send("PUT", queue, { [name]: { jobs: 1, per: 60 } });
+  expect(await patch(json)).toMatchObject(lacksPer);
+  expect(await patch(mergePatch)).toMatchObject({ [name]: { jobs: 5, per: 60 } });
+  expect(await (await send("PATCH", queue, { [name]: null }, mergePatch)).json()).toMatchObject({ [name]: null });
+});
+
+it.each([json, mergePatch])("a queue's patch as %s keeps the secret and the timeout of its pushes", async (type) => {
+  const send = gateway();
+  const { url } = target;
+  await send("PUT", queue, { push: { url, secret: `whsec_${btoa("s".repeat(32))}`, timeout: 7 } });
+  const response = await send("PATCH", queue, { push: { url, headers: { "x-new": "2" } } }, type);
+  expect(await response.json()).toMatchObject({ push: { secrets: 1, timeout: 7 } });
+});

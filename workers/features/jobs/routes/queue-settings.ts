@@ -9,13 +9,11 @@ import { pushResponseSchema, pushSchema, pushToJson } from "./push-json.ts";
 
 const durationSchema = (least: number) => secondsSchema(least, limits.jobs.jobDelaySecondsMax);
 
-const rateSchema = named(
-  "Rate",
-  v.strictObject({
-    jobs: about("The maximum number of attempts that may start in any period of `per` seconds", wholeSchema(1)),
-    per: about("The length of the period in which at most `jobs` attempts may start, in seconds", durationSchema(1)),
-  }),
-);
+export const rateEntries = {
+  jobs: about("The maximum number of attempts that may start in any period of `per` seconds", wholeSchema(1)),
+  per: about("The length of the period in which at most `jobs` attempts may start, in seconds", durationSchema(1)),
+};
+const rateSchema = named("Rate", v.strictObject(rateEntries));
 
 const numberSchema = (low: number, high: number) => {
   const message = `must be a number from ${low} to ${high}`;
