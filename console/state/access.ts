@@ -3,7 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { CurrentTokenJson } from "../../src/client/json-types.ts";
 import { coversNamespace, isPattern, type Kind, type Rule } from "../../src/tokens/rules.ts";
 import { address, linkTo } from "./address.ts";
-import { jsonBody, send, type Request } from "./api.ts";
+import { failureOf, jsonBody, send, type Request } from "./api.ts";
 import { localState } from "./local-state.ts";
 import { path } from "./names.ts";
 import { session } from "./settings.ts";
@@ -42,7 +42,11 @@ export function followAccess(): void {
     own.update({ id: null, name: null, rules: null });
     forgetRefusals();
     // After a failure the view reports its own error, and the next view tries again.
-    loadRules(token).catch(() => (loadedFor = undefined));
+    loadRules(token).catch((error: unknown) => {
+      loadedFor = undefined;
+      // A form may read nothing, so only this request shows that the user must sign in.
+      if (session.value.token === token) failureOf(error);
+    });
   };
   session.listen(load);
   address.listen(forgetRefusals);

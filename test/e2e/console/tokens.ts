@@ -29,6 +29,15 @@ it("asks for a token in the middle of an edit, and keeps the view, the text and 
   expect(await page.evaluate(() => sessionStorage.length)).toBe(0);
 });
 
+it("asks for a token before it shows a form that reads nothing", async () => {
+  const fixture = await createFixture();
+  const { url, page, button } = fixture;
+  await guardOrigin(fixture);
+  await page.goto(`${url}/#/new-token`);
+  await signIn(fixture, rootToken);
+  await button("Create").waitFor();
+});
+
 it("reads a prefix as the manual writes it, keeps the form, and explains a rule without a verb", async () => {
   const { namespace, page, show, button, sees, ask } = await createFixture();
   await show("new-token");
