@@ -84,7 +84,10 @@ export const JsonPanel = ({ title, of }: { readonly title: string; readonly of: 
 
 export const timeIfAny = (at: number | undefined): VNode | undefined => (at === undefined ? at : <Time at={at} />);
 
-/** A retry sets `createdAt` to its own time, and keeps the earlier errors and attempts. */
+/**
+ * A retry sets `createdAt` to its own time, and keeps the earlier errors and attempts. A job that was cancelled before
+ * its first attempt has neither, so its retry does not show. The view therefore never calls that time "Added".
+ */
 const wasRetried = ({ createdAt, errors = [], history = [] }: JobJson): boolean =>
   errors.some(({ at }) => at < createdAt) || history.some(({ endedAt = Infinity }) => endedAt < createdAt);
 
@@ -116,7 +119,7 @@ export function Job({ name }: { readonly name: Name }): VNode {
                 Key: json.key && <Code of={json.key} />,
                 Group: json.group && <Code of={json.group} />,
                 Run: json.run && <Code of={json.run} href={linkTo("runs", json.run, { step: json.step })} />,
-                [wasRetried(json) ? "Retried" : "Added"]: <Time at={json.createdAt} />,
+                [wasRetried(json) ? "Retried" : "Queued"]: <Time at={json.createdAt} />,
                 Ready: timeIfAny(json.readyAt),
                 Ended: timeIfAny(json.endedAt),
               }}

@@ -25,7 +25,7 @@ it("says that a new key's name is taken, and does not call the time of a retry A
 
   await ask("POST", "/queues/mail/jobs", {});
   await show(`jobs/${await finish(fixture, "mail", { failed: { message: "no", retry: false } })}`);
-  await sees("Added");
+  await sees("Queued");
   await button("Retry").click();
   await sees("Retried");
 });
