@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { BackupPageJson } from "../../../src/client/json-types.ts";
 import { Pipeline } from "../../../src/client/pipeline.ts";
 import { durableObjects, token, workerOf } from "../../support/processes/app-worker.ts";
 import { served } from "../../support/served.ts";
@@ -40,6 +41,8 @@ const comingFlags = [
   "websocket_standard_url_and_extensions",
 ];
 
+const r2Buckets = { BACKUPS: "backups" };
+
 /** Runs the app for the tests of a suite. */
 function useApp(compatibilityDate: string, compatibilityFlags: readonly string[]) {
   let miniflare: Miniflare;
@@ -47,7 +50,7 @@ function useApp(compatibilityDate: string, compatibilityFlags: readonly string[]
   const errors: string[] = [];
   beforeAll(async () => {
     const settings = { SYNOD_CHECK_PRIVATE: "true", SYNOD_CHECK_ADDRESSES: "true" };
-    const app = { ...worker, bindings: { ...worker.bindings, ...settings }, durableObjects };
+    const app = { ...worker, bindings: { ...worker.bindings, ...settings }, durableObjects, r2Buckets };
     const compatibility = { compatibilityDate, compatibilityFlags: [...compatibilityFlags] };
     miniflare = new Miniflare({
       ...convertV4MiniflareOptions({ ...app, ...compatibility, host: "127.0.0.1", port: 0, cf: false }),
@@ -74,7 +77,8 @@ function useApp(compatibilityDate: string, compatibilityFlags: readonly string[]
   const missingFlags = async (): Promise<readonly string[]> => [
     ...new Set((await send("GET", "/status")).match(/(?<=add \\")\w+(?=\\" to the compatibility_flags)/g)),
   ];
-  return { url: () => `${origin}/synod`, use, send, missingFlags, errors };
+  const cron = async (): Promise<string> => (await (await miniflare.getWorker()).scheduled({})).outcome;
+  return { url: () => `${origin}/synod`, use, send, cron, missingFlags, errors };
 }
 
 const healthy = ["200 OK Output: well", "Success", "well"];
@@ -83,7 +87,7 @@ describe.each([
   ["the oldest date", oldest, flagsFor(oldest)],
   ["the coming flags", newest, comingFlags],
 ])("an app with %s", (_, date, flags) => {
-  const { url, use, send, missingFlags, errors } = useApp(date, flags);
+  const { url, use, send, cron, missingFlags, errors } = useApp(date, flags);
 
   it.concurrent.for<readonly [string, unknown]>([
     ["keys", [3, 255, "\ufeffgrüße"]],
@@ -137,6 +141,26 @@ describe.each([
     expect(await send("DELETE", "/kv/count", undefined, secret)).toMatch(/^403 /);
   });
 
+  it("writes a scheduled backup, and reads it", async () => {
+    expect(await cron()).toBe("ok");
+    const [name] = /\d{8}T[\d.]+Z-\d+/.exec(await send("GET", "/backups")) ?? [];
+    expect(await send("GET", `/backups/${name}/manifest.json`)).toMatch(/^200 .*"logTime"/s);
+  });
+
+  it("restores a backup", async () => {
+    const { revision, logTime, lines } = JSON.parse((await send("GET", "/backup")).slice(4)) as BackupPageJson;
+    const staged = "/ns/copy/restore/staged/r1";
+    expect(await send("PUT", staged, { revision, logTime })).toMatch(/^200 /);
+    const page = await fetch(`${url()}${staged}/pages/0`, {
+      method: "PUT",
+      headers: { authorization: `Bearer ${token}` },
+      body: lines.map((line) => `${JSON.stringify(line)}\n`).join(""),
+    });
+    expect(`${page.status} ${await page.text()}`).toMatch(/^200 /);
+    expect(await send("POST", `${staged}/finish`, { pages: 1 })).toMatch(/^200 /);
+    expect(await send("GET", "/ns/copy/kv/count")).toBe("200 ++");
+  });
+
   it("lacks no flag, and has met no missing function", async () => {
     expect([await missingFlags(), errors]).toEqual([[], []]);
   });
@@ -144,7 +168,7 @@ describe.each([
 
 describe("[S7] an app with the oldest date and without the flags for requests", () => {
   const lacking = ["cache_option_enabled", "allow_custom_ports"];
-  const { use, missingFlags } = useApp(
+  const { use, send, missingFlags } = useApp(
     oldest,
     flagsFor(oldest).filter((flag) => !lacking.includes(flag)),
   );
@@ -152,5 +176,9 @@ describe("[S7] an app with the oldest date and without the flags for requests", 
   it("runs its HTTP checks, and is told of both flags", async () => {
     expect(await use("services")).toEqual(healthy);
     expect(await missingFlags()).toEqual(lacking);
+  });
+
+  it("keeps its monitor green, because it may have no check", async () => {
+    expect(await send("GET", "/monitor")).toMatch(/^200 /);
   });
 });

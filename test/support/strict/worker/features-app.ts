@@ -1,7 +1,7 @@
 /** A user's Worker with Synod inside. `/NAME?target=URL` uses one feature through the library, and returns its result. */
 import { op, serve, Synod, type RunningJob } from "../../../../src/client/index.ts";
 import type { Given } from "../../../../workers/defaults.ts";
-import { jobs, local, under } from "../../../../workers/package.ts";
+import { jobs, local, scheduled, under } from "../../../../workers/package.ts";
 
 export { Acceptor, Checker, Clock, Replica } from "../../../../workers/package.ts";
 
@@ -118,6 +118,7 @@ const features: Readonly<Record<string, Feature>> = {
 const pushed = { pushed: async (job: RunningJob<number>) => job.data - 1 };
 
 export default {
+  scheduled,
   async fetch(request: Request, env: Given, ctx: ExecutionContext): Promise<Response> {
     const ofSynod = under("/synod", request, env, ctx);
     if (ofSynod !== null) return ofSynod;
