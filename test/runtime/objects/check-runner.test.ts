@@ -69,6 +69,15 @@ it.each([
   },
 );
 
+it("[S7] without allow_custom_ports, a check at the default port can still fail", async () => {
+  vi.stubGlobal("Cloudflare", { compatibilityFlags: { ...Cloudflare.compatibilityFlags, allow_custom_ports: false } });
+  vi.stubGlobal("fetch", async () => new Response(null, { status: 500 }));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const check = { ...checkOf(""), url: "http://127.0.0.1/health" };
+  const state = await runCheck(check, control);
+  expect([state?.output, state && isFailure(check, state)]).toEqual([expect.stringContaining("500"), true]);
+});
+
 it("[S7] a request that the runtime refuses to build is no failure of the target", async () => {
   const check = { ...checkOf(await targetThat({ status: 200 })), method: "GET", body: "text" };
   const state = await runCheck(check, control);

@@ -2,6 +2,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { limits } from "../../../../src/support/limits.ts";
 import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
 import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
 import { votePage } from "../../../../workers/features/decisions/acceptor-set/transfer.ts";
@@ -108,6 +109,21 @@ describe("a recovery", { timeout: 300_000 }, () => {
         expect(await must(line), line).toContain("from weur alone, and may lack decisions");
     },
   );
+
+  it("[Y13] reports a missing decision although the survivor's later pages are whole", async () => {
+    const { deployment, http, must, lost } = setUp();
+    const { messagePageBytes } = limits.log;
+    const large = "v".repeat(limits.requests.decisionValueBytes);
+    await http("PUT n/kv/k", "v");
+    await http("PUT n/decisions/a", "1700");
+    for (let at = 0; at <= messagePageBytes / large.length + 1; at += 1) await http(`PUT n/decisions/b${at}`, large);
+    await deployment.pass(1_000);
+    deployment.acceptorSql("weur").all("UPDATE decisions SET value = replace(value, '1700', '9700')");
+    deployment.restart("weur");
+    for (const region of lost) deployment.wipe(region);
+
+    expect(await must("recover b --yes --namespace n")).toContain("a decision is missing");
+  });
 
   it("[Y13] reports no missing decision if the survivor's damage is elsewhere", async () => {
     const { deployment, http, must, lost } = setUp();

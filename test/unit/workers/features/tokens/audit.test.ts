@@ -105,6 +105,11 @@ describe("[Z19] the audit log", () => {
     await check("applied", `POST /jobs/${String(id)}/retry`);
     await check("not-applied", "DELETE /jobs/q:999-0");
 
+    const [held] = (await check("applied", "POST /queues/q/claims", {}))["jobs"] as readonly { token: number }[];
+    const attempts = [held?.token, 99].map((token, at) => ({ id: at === 0 ? id : "q:999-0", token, done: 1 }));
+    await check("applied", "POST /attempts", { attempts });
+    await check("not-applied", `DELETE /jobs/${String(id)}`);
+
     await check("applied", "PUT /workflows/w", { steps: { one: { queue: "q" } } });
     const run = await check("applied", "POST /workflows/w/runs", { key: "k", input: 1 });
     for (const input of [1, 2]) await check("not-applied", "POST /workflows/w/runs", { key: "k", input });
