@@ -43,6 +43,11 @@ export class Elements {
     return areResults ? this.#ofResults(cursor[0]) : this.#ofList(cursor);
   }
 
+  /** The start of the list that follows the cursor's list. Null if that is the last one. */
+  nextList([result]: ElementCursor): ElementCursor | null {
+    return this.#startOf(result + 1);
+  }
+
   #ofResults(first: number): ElementChunk {
     const elements: string[] = [];
     const end = Math.min(first + this.#size, this.#parts ?? 0);

@@ -225,11 +225,25 @@ describe("[J31] a clean-up with `each`", () => {
     expect(indexesOf(shop, "release")).toEqual([0, 1, 3]);
   });
 
-  it("finishes its jobs before it fails for a fault in its list", async () => {
-    const shop = await Shop.start({ ...withList({ each: "find.lots" }), find: cleanUp({ each: "input.items" }) });
-    await shop.work(({ step, index }) => (step === "ship" ? dies : { done: { lots: index === 2 ? "none" : 2 } }));
+  it.each([
+    [0, { lots: "none" }, "of part 0 is neither"],
+    [1, null, "of part 1 does not exist"],
+    [1, { lots: 1e9 }, "a step may have at most"],
+    [2, { lots: "none" }, "of part 2 is neither"],
+  ])("tries the other lists before it fails, if the result %i of its source is %j", async (at, result, fault) => {
+    const release = { each: "find.lots", concurrency: 1, tolerate: 1 };
+    const shop = await Shop.start({ ...withList(release), find: cleanUp({ each: "input.items" }) });
+    const found = ({ index }: Data) => ({ done: index === at ? result : { lots: 2 } });
+    await shop.work((data) => (data.step === "find" ? found(data) : refusing("release", 3)(data)));
     expect(indexesOf(shop, "release")).toEqual([0, 1, 2, 3]);
-    expect((await shop.get())["error"]).toContain("step release: find.lots of part 2 is neither");
+    expect((await shop.get())["error"]).toMatch(new RegExp(`incomplete: step release: .*${fault}`));
+
+    await shop.retry({ from: "find" });
+    await shop.work();
+    expect((await shop.get())["error"]).toContain("find.lots of part 0 does not exist");
+    await shop.retry({ from: "find" });
+    await shop.work(() => ({ done: { lots: 1 } }));
+    expect((await shop.get())["error"]).toBe("step ship: no");
   });
 
   it("runs for the results that a failed clean-up has, and again once that one is repeated", async () => {
