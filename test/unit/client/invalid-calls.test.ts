@@ -61,6 +61,15 @@ it("[J105] an ordinary job does not wait: its call is retried as usual, and its 
   expect(await shop.serve(push, wrongFollowUp)).toMatchObject({ type: "failed", retry: false });
 });
 
+it("[J105] a step is retried as usual if Synod refuses the pause of its error, such as a time that has passed", async () => {
+  const shop = new Shop();
+  await shop.order();
+  await shop.run("work", async () => Promise.reject(Object.assign(new Error("rate limit"), { after: -2 })));
+  const { waiting } = await shop.synod.queue("q").get();
+  expect(((waiting?.until ?? Infinity) - shop.store.now) / 1000).toBeLessThan(60);
+  expect(await shop.stalled()).toEqual([]);
+});
+
 it("[J105] a step does not wait after a refusal that depends on stored data", async () => {
   const shop = new Shop();
   await shop.order();
@@ -84,10 +93,13 @@ describe("[J112] a step that waits for a deployment", () => {
     expect(await shop.stalled()).toEqual([]);
   });
 
-  it("differs from one that has chosen a pause of an hour", async () => {
+  it.each([
+    ["has chosen a pause of an hour", "rate limit", 3600],
+    ["passes on a text that begins like the library's", "invalid-call: no such number", 60],
+  ])("differs from one that %s", async (_, message, after) => {
     const shop = new Shop();
     await shop.order();
-    await shop.run("serve", async () => Promise.reject(Object.assign(new Error("rate limit"), { after: 3600 })));
+    await shop.run("serve", async () => Promise.reject(Object.assign(new Error(message), { after })));
     const { waiting } = await shop.synod.queue("q").get();
     expect([waiting?.reason, waiting?.stalled, await shop.stalled()]).toEqual(["backoff", undefined, []]);
   });

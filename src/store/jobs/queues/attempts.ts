@@ -222,8 +222,9 @@ function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord
   if (!record.cancelling && (!retry || record.attempts >= mostAttempts(queue, record))) {
     return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
-  if (work.hasRulesOf0170 && !record.cancelling && isInvalidCall(record, failure.message)) noteInvalidCall(queue, job);
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
+  if (work.hasRulesOf0170 && !record.cancelling && isInvalidCall(record, failure.message, pauseMs))
+    noteInvalidCall(queue, job);
   delay(work, queue, job, { ...record, errors }, pauseMs);
 }
 

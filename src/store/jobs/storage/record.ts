@@ -152,9 +152,12 @@ export const hasStarted = ({ attempts, token }: JobRecord): boolean => attempts 
 /** J36: the running attempt was told to stop. */
 export const isStopping = ({ cancelling, voidedBy }: JobRecord): boolean => cancelling || voidedBy !== null;
 
-/** J112: true if the job belongs to a step, and this error of its last attempt says that the step's code must change. */
-export const isInvalidCall = ({ part }: JobRecord, error: string): boolean =>
-  part !== null && error.startsWith(jobErrorPhrases.invalidCall);
+/**
+ * J112: true if the job belongs to a step, and its last attempt has failed as the library reports an invalid call. The
+ * error alone does not show that, because a handler may pass on any text.
+ */
+export const isInvalidCall = ({ part }: JobRecord, error: string, pauseMs: number): boolean =>
+  part !== null && pauseMs === limits.jobs.invalidCallSeconds * 1000 && error.startsWith(jobErrorPhrases.invalidCall);
 
 /** The log time from which a waiting job is ready. */
 export const waitsSince = ({ createdAt, readyAt }: JobRecord): number => Math.max(createdAt, readyAt);
