@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { op, type JobHandler } from "../../../src/client/index.ts";
 import type { AttentionJson } from "../../../src/client/json-types.ts";
+import { logSemantics } from "../../../src/store/shared/semantics.ts";
 import { StepSite } from "./step-site.ts";
 
 const steps = { ship: { queue: "q", attempts: 2 }, refund: { queue: "refund", onFailure: true } };
@@ -91,6 +92,15 @@ describe("[J112] a step that waits for a deployment", () => {
     expect(await shop.stalled()).toEqual([expect.stringContaining(first.id)]);
     await shop.synod.retryJob(first.id);
     expect(await shop.stalled()).toEqual([]);
+  });
+
+  it("[L3] is not noted by its queue under semantics 12, so only its run shows it behind a backlog", async () => {
+    const shop = new Shop();
+    shop.store.driver.semantics = logSemantics.rulesOf0160;
+    const run = await shop.order();
+    await shop.run("serve", wrongPriority);
+    await shop.synod.enqueue("q", 1);
+    expect([(await shop.synod.run(run).get()).waiting?.stalled, await shop.stalled()]).toEqual([true, []]);
   });
 
   it.each([

@@ -15,6 +15,7 @@ const reported =
 const timedOut = reported({ failed: { message: "timeout: the attempt ran longer than the queue allows", after: 0 } });
 const released = reported({ released: true });
 const cancelled: End = async ({ synod }, { id }) => synod.cancelJob(id);
+const doneByAnother: End = async (site) => reported({ done: 1 })(site, await site.claim());
 const inTurn =
   (...ends: readonly End[]): End =>
   async (site, push) => {
@@ -33,6 +34,7 @@ describe.each<[string, JobHandler]>([
     ["the replica has confirmed a cancel", [], 1, inTurn(cancelled, released)],
     ["the job was given back", [], 1, released],
     ["the job was given back, and has begun again", [], 1, inTurn(released, async (site) => site.claim())],
+    ["the job was given back, and is done", [], 1, inTurn(released, doneByAnother)],
   ])("if %s, calls onFailure with %j", async (_end, next, attempts, end) => {
     const site = new StepSite();
     await site.root.must("PUT /queues/q", { timeout: 10, attempts });

@@ -259,6 +259,17 @@ describe("[J31] a clean-up with `each`", () => {
     expect((await shop.get())["error"]).toBe("step ship: no");
   });
 
+  it.each([
+    ["none of its jobs is done", SEMANTICS, [0, 1, 2]],
+    ["[L3] the log has semantics 12", logSemantics.rulesOf0160, [1]],
+  ])("is skipped after a failed source, and says so, if %s", async (_, semantics, dead) => {
+    const steps = { ...withList({ each: "find" }), find: cleanUp({ each: "input.items" }) };
+    const shop = await Shop.start(steps, semantics);
+    await shop.work(({ step, index = -1 }) => (step === "ship" || dead.includes(index) ? dies : succeeds));
+    const release = { skipped: true, error: expect.stringContaining("find has no result") as string };
+    expect([indexesOf(shop, "release"), await shop.get()]).toMatchObject([[], { steps: { release } }]);
+  });
+
   it("differs from an ordinary step, which stops at its first dead job", async () => {
     const shop = await Shop.start({ reserve: { queue, each: "input.items" }, refund: cleanUp() });
     expect(await shop.work(refusing("reserve", 1))).toBe("reserve reserve refund");
