@@ -51,8 +51,11 @@ export default {
   },
 };
 
-/** A burst holds up neither another namespace, nor the requests that keep something alive. */
-const kindOf = (request: Request): string => `${partsOf(request.url).namespace ?? "default"} ${trafficOf(request)}`;
+/** A burst holds up neither another namespace, nor another feature, nor the requests that keep something alive. */
+function kindOf(request: Request): string {
+  const { namespace, path } = partsOf(request.url);
+  return `${namespace ?? "default"} ${trafficOf(request) ?? `${request.method} ${path.split("/", 2)[1]}`}`;
+}
 
 /**
  * True if one request may wait for a promise that another request resolves. Some runtimes forbid that, such as the one

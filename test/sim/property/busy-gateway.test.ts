@@ -1,11 +1,13 @@
 /**
  * The gateway's scheduler on a model of the runtime's event loop, in virtual time. Clients send at a fixed rate, and
  * retry. The model has one thread. Each turn reads all requests that have arrived, and a call needs several turns.
+ * The objects use that thread too, or have a thread and a queue of their own.
  */
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { FairScheduler } from "../../../workers/http/permissions/fair-scheduler.ts";
-import type { Entrant, Verdict } from "../../../workers/http/permissions/turns.ts";
+import type { Entrant } from "../../../workers/http/permissions/turns.ts";
+import type { Verdict } from "../../../workers/http/permissions/waiting-queue.ts";
 
 /** The processor time of a request's arrival, and of its work, in ms. So a refusal costs a quarter of a success. */
 const costMs = { arrival: 0.25, work: 0.75 };
@@ -21,6 +23,16 @@ interface Load {
   /** A client gives up an attempt after this many ms. It retries once, a second after a failure. */
   readonly attemptMs: number;
   readonly clients?: number;
+  /** Objects in another process: their time for each call, and the round trip to them, in ms. */
+  readonly remote?: { readonly workMs: number; readonly distanceMs: number };
+}
+
+interface Call {
+  readonly attempt: Attempt;
+  readonly startedAt: number;
+  readonly answeredAt: number;
+  turns: number;
+  readonly respond: () => void;
 }
 
 interface Attempt {
@@ -54,7 +66,8 @@ class Gateway {
   readonly #scheduler = new FairScheduler();
   readonly #timers = new Agenda();
   readonly #arrivals = new Agenda();
-  #calls: { readonly attempt: Attempt; readonly startedAt: number; turns: number; readonly respond: () => void }[] = [];
+  #calls: Call[] = [];
+  #objectFreeAt = 0;
   #now = 0;
 
   constructor(load: Load) {
@@ -96,18 +109,28 @@ class Gateway {
       after: (ms, then) => this.#timers.add(this.#now + ms, then),
       afterwards: () => undefined,
     };
-    void this.#scheduler.schedule(entrant, 0, async (verdict: Verdict) => {
+    void this.#scheduler.schedule(attempt, entrant, 0, async (verdict: Verdict) => {
       if (verdict.type === "refuse") return this.#end(attempt, false);
-      this.#now += costMs.work;
+      const answeredAt = this.#work(attempt);
+      const leaveLane = this.#scheduler.enterLane(attempt, this.#load.remote?.distanceMs ?? 0);
       await new Promise<void>((respond) =>
-        this.#calls.push({ attempt, startedAt: this.#now, turns: turnsOfCall, respond }),
+        this.#calls.push({ attempt, startedAt: this.#now, answeredAt, turns: turnsOfCall, respond }),
       );
+      leaveLane?.();
     });
+  }
+
+  /** @returns when the object has answered. The quiet client has an object of its own. */
+  #work({ client }: Attempt): number {
+    const { remote } = this.#load;
+    if (remote === undefined || client === "quiet") return (this.#now += costMs.work);
+    this.#objectFreeAt = Math.max(this.#objectFreeAt, this.#now) + remote.workMs;
+    return this.#objectFreeAt + remote.distanceMs;
   }
 
   #advanceCalls(): void {
     for (const call of this.#calls) {
-      call.turns -= 1;
+      call.turns = Math.max(call.turns - 1, this.#now < call.answeredAt ? 1 : 0);
       const isLate = this.#now > call.startedAt + callMs;
       if (isLate) call.turns = 0;
       if (call.turns > 0) continue;
@@ -147,4 +170,27 @@ it.each([6_000, 1_500])("[G70] an overload does not stop clients that give up af
   const gateway = await new Gateway({ perSecond: 1.5 * capacity, attemptMs }).run();
   expect(gateway.goodputFrom(14_000), "the goodput has collapsed").toBeGreaterThan(0.4 * capacity);
   expectQuietServed(gateway, 14_000);
+});
+
+const slowObjects = { perSecond: 500, remote: { workMs: 2, distanceMs: 0 } };
+
+it("[G70] objects in another process recover from a pause of 5 s", async () => {
+  const [perSecond, pause] = [0.7 * slowObjects.perSecond, { from: 1_000, until: 6_000 }];
+  const gateway = await new Gateway({ ...slowObjects, perSecond, attemptMs: 6_000, pause }).run();
+  expect(gateway.goodputFrom(11_000), "the gateway has not recovered").toBeGreaterThan(0.95 * perSecond);
+});
+
+it("[G70] objects in another process keep their rate under twice that load", async () => {
+  const gateway = await new Gateway({ ...slowObjects, perSecond: 2 * slowObjects.perSecond, attemptMs: 6_000 }).run();
+  expect(gateway.goodputFrom(14_000), "the goodput has collapsed").toBeGreaterThan(0.9 * slowObjects.perSecond);
+  expectQuietServed(gateway, 14_000);
+});
+
+it("[G70] distant objects get as many calls as near ones", async () => {
+  const gateway = await new Gateway({
+    perSecond: capacity,
+    attemptMs: 6_000,
+    remote: { workMs: 0.1, distanceMs: 900 },
+  }).run();
+  expect(gateway.goodputFrom(14_000), "the distance has cost calls").toBeGreaterThan(0.99 * capacity);
 });

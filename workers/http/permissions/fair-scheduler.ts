@@ -9,7 +9,8 @@ import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
 import { Activity } from "./activity.ts";
 import { addressOf } from "./time-rate-limit.ts";
-import { Turns, type Entrant, type Verdict } from "./turns.ts";
+import { Turns, type Entrant } from "./turns.ts";
+import type { Verdict } from "./waiting-queue.ts";
 
 /** Names a client by its API token. Programs that share the root token are told apart by address and `User-Agent`. */
 export const clientOf = (headers: Headers, { root, id }: { readonly root: boolean; readonly id: string }): string =>
@@ -21,6 +22,8 @@ export class FairScheduler {
   readonly #turns = new Turns((client, now) => this.isShared(client, now));
   /** For each client and limit, when its next large request may start. */
   readonly #largeAt = new Lru<number>(limits.gateway.rememberedObjects);
+  /** The open requests that have started while the gateway was busy. Weak, because the platform may cancel a request. */
+  readonly #counted = new WeakMap<object, Entrant>();
   readonly activity = new Activity();
 
   /** Whether any client other than `name` has been active recently. */
@@ -30,9 +33,11 @@ export class FairScheduler {
 
   /**
    * Calls `respond` when the request may start, or must be refused.
+   * @param request names the request in `enterLane`.
    * @param bodyBytes the announced size of its body.
    */
   schedule<Result>(
+    request: object,
     entrant: Entrant,
     bodyBytes: number,
     respond: (verdict: Verdict) => Promise<Result>,
@@ -40,8 +45,10 @@ export class FairScheduler {
     const answered = this.activity.arrived(entrant.client, entrant.arrivedAt);
     const proceed = (verdict: Verdict): Promise<Result> => {
       const closed = verdict.type === "start" ? this.#turns.opened(entrant.arrivedAt) : null;
+      if (closed !== null && this.#turns.isBusy) this.#counted.set(request, entrant);
       const response = respond(verdict);
       const end = (): void => {
+        this.#counted.delete(request);
         closed?.();
         answered?.(entrant.now());
       };
@@ -51,6 +58,18 @@ export class FairScheduler {
     };
     const verdict = this.#admit(entrant, bodyBytes);
     return verdict instanceof Promise ? verdict.then(proceed) : proceed(verdict);
+  }
+
+  /**
+   * Notes that a request waits for an object, so that further requests of its kind may have to wait for their start.
+   * @param quickestMs the shortest recent time of a call in that lane.
+   * @returns the function to call at the end of that wait, or null if the request does not count.
+   */
+  enterLane(request: object, quickestMs: number): (() => void) | null {
+    const entrant = this.#counted.get(request);
+    if (entrant === undefined) return null;
+    this.#turns.enterBacklog(entrant, quickestMs);
+    return () => this.#turns.leaveBacklog(entrant);
   }
 
   #admit(entrant: Entrant, bodyBytes: number): Verdict | Promise<Verdict> {

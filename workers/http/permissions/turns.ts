@@ -2,18 +2,21 @@
  * Decides when each request of a gateway starts (SPEC G70). Called by `fair-scheduler.ts`. Time and timers are inputs.
  *
  * In each turn of its event loop, the runtime reads all requests that have arrived. A call to an object needs several
- * turns. If a crowd started at once, each turn would take seconds, and all calls would time out at idle objects.
+ * turns. A call to another process leaves only when the loop has nothing else to do. If a crowd started at once, or were
+ * refused at once, each turn would take seconds, and all calls would time out at idle objects.
  *
- * So while many requests are open, only a few more start in each turn. The others wait in queues, which take turns.
+ * So while many requests are open, each turn starts and refuses only a few. The others wait in queues, which take turns.
  * The turns of an idle thread are short, so waits, watches and calls to a distant leader hardly delay other requests.
  */
 import { limits } from "../../../src/support/limits.ts";
+import { Backlog } from "./backlog.ts";
+import { start, WaitingQueue, type Verdict } from "./waiting-queue.ts";
 
 /** A request that wants to start. */
 export interface Entrant {
   readonly client: string;
   readonly arrivedAt: number;
-  /** Requests of different kinds wait in different queues. Called only if the request must wait. */
+  /** Requests of different kinds wait in different queues. Called only while the gateway is busy. */
   kind(): string;
   now(): number;
   /** A timer of this request. The platform cancels it when the request ends, unless `afterwards` keeps that alive. */
@@ -21,28 +24,17 @@ export interface Entrant {
   afterwards(work: Promise<unknown>): void;
 }
 
-/** A refused request has not started, so it has changed nothing. */
-export type Verdict = { readonly type: "start" } | { readonly type: "refuse"; readonly retryAfterSeconds: number };
-
-const start: Verdict = { type: "start" };
-
-interface Waiting {
-  readonly entrant: Entrant;
-  readonly resolve: (verdict: Verdict) => void;
-  /** A request whose time is up stays in its queue until a turn finds it. */
-  isRefused: boolean;
-}
-
 export class Turns {
   readonly #isShared: (client: string, now: number) => boolean;
   /** The requests that have started since this time, and have no response. */
   #open = { since: -Infinity, count: 0 };
+  readonly #backlog = new Backlog();
   #turn = 0;
   /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
   #started = 0;
   readonly #startedBy = new Map<string, number>();
-  /** In the order in which they are served. Each has its oldest request first. */
-  readonly #queues = new Map<string, Waiting[]>();
+  /** In the order in which they are served. */
+  readonly #queues = new Map<string, WaitingQueue<Entrant>>();
   /** When the pending timer of the next turn was set. */
   #timerSetAt = -Infinity;
 
@@ -51,11 +43,15 @@ export class Turns {
     this.#isShared = isShared;
   }
 
+  get isBusy(): boolean {
+    return this.#queues.size > 0 || this.#open.count >= limits.gateway.busyRequests;
+  }
+
   admit(entrant: Entrant, now: number): Verdict | Promise<Verdict> {
     if (this.#takePlace(entrant, now)) {
       // The counts include earlier turns until a timer has run. So that timer is set before a request has to wait.
       const usedUpShare = this.#startedBy.get(entrant.client) === limits.gateway.requestsPerTurn;
-      const usedUpHalf = this.#isBusy && 2 * this.#started >= limits.gateway.startsPerTurn;
+      const usedUpHalf = this.isBusy && 2 * this.#started >= limits.gateway.startsPerTurn;
       if (usedUpShare || usedUpHalf) this.#setTimer(entrant, now);
       return start;
     }
@@ -79,20 +75,28 @@ export class Turns {
     return () => void (open.count -= 1);
   }
 
-  get #isBusy(): boolean {
-    return this.#queues.size > 0 || this.#open.count >= limits.gateway.busyRequests;
+  /** Counts a request that has started, and now waits for an object. @param quickestMs see `Backlog`. */
+  enterBacklog(entrant: Entrant, quickestMs: number): void {
+    this.#backlog.add(entrant, { kind: entrant.kind(), since: entrant.now() }, quickestMs);
+  }
+
+  leaveBacklog(entrant: Entrant): void {
+    this.#backlog.remove(entrant);
+    // A turn that has found the backlog full has started no request that could set the next timer.
+    if (this.#queues.size > 0) this.#setTimer(entrant, entrant.now());
   }
 
   get #isTurnFull(): boolean {
-    return this.#isBusy && this.#started >= limits.gateway.startsPerTurn;
+    return this.isBusy && this.#started >= limits.gateway.startsPerTurn;
   }
 
   /** Counts a start of this request's client in the current turn. @returns false if the turn has no place for it. */
-  #takePlace({ client, arrivedAt }: Entrant, now: number): boolean {
-    if (this.#isTurnFull) return false;
+  #takePlace(entrant: Entrant, now: number, waitsSince = entrant.arrivedAt): boolean {
+    if (this.#isTurnFull || this.#backlog.isFullFor(entrant)) return false;
 
     // Beside other clients, each gets only a share of a turn. But that alone must not cause a long wait.
-    if (now - arrivedAt < limits.gateway.turnWaitMs && this.#isShared(client, now)) {
+    const { client } = entrant;
+    if (now - waitsSince < limits.gateway.turnWaitMs && this.#isShared(client, now)) {
       const own = this.#startedBy.get(client) ?? 0;
       if (own >= limits.gateway.requestsPerTurn) return false;
       this.#startedBy.set(client, own + 1);
@@ -101,13 +105,12 @@ export class Turns {
     return true;
   }
 
-  /** A refusal costs a third of a success. Early ones and their retries would fill the thread, so each comes late. */
   async #wait(entrant: Entrant, now: number): Promise<Verdict> {
     const { promise, resolve } = Promise.withResolvers<Verdict>();
-    const waiting: Waiting = { entrant, resolve, isRefused: false };
     const queue = this.#queueOf(entrant);
-    queue.push(waiting);
-    const cancel = entrant.after(entrant.arrivedAt + limits.gateway.startWaitMs - now, () => refuse(waiting, queue));
+    queue.add(entrant, resolve);
+    // Turns refuse the requests whose time is up. This timer is for the case that they cannot keep up, or have ended.
+    const cancel = entrant.after(entrant.arrivedAt + limits.gateway.refusedByMs - now, () => resolve(queue.refusal));
 
     const verdict = await promise;
     cancel();
@@ -117,15 +120,13 @@ export class Turns {
   }
 
   /** Each client has its own queue. In a crowd, further clients share one, so that other kinds soon get their turn. */
-  #queueOf(entrant: Entrant): Waiting[] {
+  #queueOf(entrant: Entrant): WaitingQueue<Entrant> {
     const kind = entrant.kind();
     const own = `${kind} ${entrant.client}`;
     // While the shared queue lasts, a client with a new queue would overtake all of it.
     const isCrowded = this.#queues.has(kind) || this.#queues.size >= limits.gateway.clientQueues;
     const name = isCrowded && !this.#queues.has(own) ? kind : own;
-    const queue = this.#queues.get(name) ?? [];
-    this.#queues.set(name, queue);
-    return queue;
+    return this.#queues.getOrInsertComputed(name, () => new WaitingQueue());
   }
 
   #setTimer(entrant: Entrant, now: number): void {
@@ -137,39 +138,44 @@ export class Turns {
     const turn = this.#turn;
     entrant.after(0, () => {
       // If several timers were set in one turn, the first begins the next.
-      if (turn === this.#turn) this.#beginTurn(entrant.now());
+      if (turn === this.#turn) this.#beginTurn(entrant.now(), now);
       resolve();
     });
   }
 
-  #beginTurn(now: number): void {
+  #beginTurn(now: number, timerSetAt: number): void {
     this.#turn += 1;
     this.#timerSetAt = -Infinity;
     this.#started = 0;
     this.#startedBy.clear();
+    this.#backlog.forgetLate(now);
 
+    // A loop that stays busy runs timers too. Refusals then wait until it has finished its work, so that calls can leave.
+    const wasLong = now - timerSetAt >= limits.gateway.longTurnMs;
+    this.#refuseOverdue(now, wasLong ? 1 : limits.gateway.refusalsPerTurn);
+    this.#startWaiting(now);
+  }
+
+  /** A refusal costs half of a success. Early ones and their retries would fill the thread, so each comes late. */
+  #refuseOverdue(now: number, most: number): void {
+    let refused = 0;
+    for (const [name, queue] of this.#queues) {
+      while (refused < most && queue.refuseOverdue(now)) refused += 1;
+      if (queue.oldest === undefined) this.#queues.delete(name);
+      if (refused === most) return;
+    }
+  }
+
+  #startWaiting(now: number): void {
     for (const [name, queue] of this.#queues) {
       if (this.#isTurnFull) return;
-      while (queue[0]?.isRefused === true) queue.shift();
-
-      const oldest = queue[0]?.entrant;
-      if (oldest !== undefined) {
-        if (!this.#takePlace(oldest, now)) continue;
-        // The runtime does not tell when a client closes its connection. The newest request's client is still there.
-        const isFarBehind = now - oldest.arrivedAt >= limits.gateway.newestFirstMs;
-        (isFarBehind ? queue.pop() : queue.shift())?.resolve(start);
-      }
+      const next = queue.next(now);
+      if (next === undefined || !this.#takePlace(next, now, queue.oldest?.arrivedAt)) continue;
+      queue.startNext(now);
 
       // The queue moves to the end of the order, where this loop finds it again.
       this.#queues.delete(name);
-      if (queue.length > 0) this.#queues.set(name, queue);
+      if (queue.oldest !== undefined) this.#queues.set(name, queue);
     }
   }
-}
-
-/** The longer the queue is, the later the client should return. */
-function refuse(waiting: Waiting, queue: readonly Waiting[]): void {
-  const seconds = Math.ceil(queue.length / limits.gateway.waitingPerRetrySecond);
-  waiting.isRefused = true;
-  waiting.resolve({ type: "refuse", retryAfterSeconds: Math.min(seconds, limits.gateway.retryAfterMaxSeconds) });
 }

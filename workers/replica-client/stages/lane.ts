@@ -75,6 +75,8 @@ export class Lane<Item, Result> {
   #wasLate = false;
   /** How long the last group took, in ms. 0 if its time ran out. */
   #lastTookMs = 0;
+  /** The shortest recent time of a group, which shows the distance to the objects, and when that was last updated. */
+  #quickest = { ms: 0, at: -Infinity };
   /** The items of the next group, and their size. */
   #waiting: Entry<Item, Result>[] = [];
   #bytes = 0;
@@ -116,6 +118,7 @@ export class Lane<Item, Result> {
     let wake = (): void => undefined;
     for (const entry of entries) entry.wakes.push(() => wake());
 
+    const leave = context.client && context.memory.clients.enterLane(context.client.request, this.#quickest.ms);
     while (entries.some(({ result }) => result === null)) {
       const now = context.now();
       const duty = this.#dutyOf(entries, now, endsAt);
@@ -128,7 +131,7 @@ export class Lane<Item, Result> {
       const endsByItself = entries.every(
         ({ result, sender, groupUntil }) => result !== null || (sender === context && groupUntil <= endsAt),
       );
-      if (!endsByItself && now >= endsAt) return;
+      if (!endsByItself && now >= endsAt) break;
 
       // With `new Promise` instead, a busy runtime may resume this request in the context of the group's sender.
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -137,6 +140,7 @@ export class Lane<Item, Result> {
       await promise;
       cancelTimer?.();
     }
+    leave?.();
   }
 
   #dutyOf(entries: readonly Entry<Item, Result>[], now: number, endsAt: number): Duty {
@@ -228,6 +232,9 @@ export class Lane<Item, Result> {
     const tookMs = now - group.sentAt;
     this.#underWay.delete(group);
     this.#lastTookMs = now < group.until ? tookMs : 0;
+    // The figure rises slowly, so that it follows a new leader, but not a queue.
+    const risenMs = this.#quickest.ms + (now - this.#quickest.at) * limits.gateway.quickestRise;
+    if (now < group.until) this.#quickest = { ms: Math.min(tookMs, risenMs), at: now };
     this.#pace.callAnswered(now, tookMs, this.#waiting.length);
     this.#noteTaken(group, now);
   }

@@ -2,9 +2,11 @@
 import { beforeEach, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { clientOf, FairScheduler } from "../../../../workers/http/permissions/fair-scheduler.ts";
-import type { Entrant, Verdict } from "../../../../workers/http/permissions/turns.ts";
+import type { Entrant } from "../../../../workers/http/permissions/turns.ts";
+import type { Verdict } from "../../../../workers/http/permissions/waiting-queue.ts";
 
 const { requestsPerTurn, busyRequests, startsPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
+const { backlogRequests, floodRequests, longTurnMs, refusalsPerTurn, refusedByMs } = limits.gateway;
 /** Each timer with its length. */
 const timers = new Map<() => void, number>();
 let queue: FairScheduler;
@@ -15,12 +17,16 @@ let responses: PromiseWithResolvers<void>;
 let started: number[];
 let refused: number[];
 let retryAfterSeconds: number[];
+/** If set, each request that starts waits in a lane whose quickest call took this time. */
+let laneMs: number | null;
+let leaveLane: (() => void)[];
 
 beforeEach(() => {
   timers.clear();
   responses = Promise.withResolvers();
   queue = new FairScheduler();
   [now, started, refused, retryAfterSeconds] = [0, [], [], []];
+  [laneMs, leaveLane] = [null, []];
 });
 
 /** @returns a function that gives the request's verdict so far. */
@@ -31,8 +37,11 @@ function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBy
   };
   const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
   let state = "wait";
-  void queue.schedule({ ...usual, arrivedAt: now, now: () => now, after, ...given }, bodyBytes, async (verdict) => {
+  const entrant = { ...usual, arrivedAt: now, now: () => now, after, ...given };
+  void queue.schedule(entrant, entrant, bodyBytes, async (verdict) => {
     state = verdict.type;
+    const leave = laneMs === null ? null : queue.enterLane(entrant, laneMs);
+    if (leave !== null) leaveLane.push(leave);
     then?.(verdict);
     await responses.promise;
   });
@@ -60,6 +69,9 @@ async function fire(due: readonly (() => void)[]): Promise<void> {
 }
 
 const nextTurn = async (): Promise<void> => fire(timersOf(0));
+async function allTurns(): Promise<void> {
+  while (timersOf(0).length > 0) await nextTurn();
+}
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
 it("[G70] starts many requests of a client that is alone at once, and the rest in later turns", async () => {
@@ -69,7 +81,7 @@ it("[G70] starts many requests of a client that is alone at once, and the rest i
   expect(started).toHaveLength(busyRequests - 2);
   await nextTurn();
   expect(started).toEqual(upTo(busyRequests - 2 + startsPerTurn));
-  while (timersOf(0).length > 0) await nextTurn();
+  await allTurns();
   expect([started, timers.size]).toEqual([upTo(2 * busyRequests), 0]);
 });
 
@@ -83,7 +95,7 @@ it("[G70] keeps a waiting request alive until it starts, because it may have to 
   const verdict = send({ afterwards });
   await nextTurn();
   expect([verdict(), open]).toEqual(["wait", 1]);
-  while (timersOf(0).length > 0) await nextTurn();
+  await allTurns();
   expect([verdict(), open]).toEqual(["start", 0]);
 });
 
@@ -116,10 +128,77 @@ it("[G70] serves the newest request of a queue that is far behind, and refuses t
   now = newestFirstMs;
   await nextTurn();
   expect(started[busyRequests]).toBe(busyRequests + startsPerTurn + 1);
-  await fire(timersOf(startWaitMs));
-  await nextTurn();
+  now = startWaitMs;
+  await allTurns();
   expect(refused).toEqual([busyRequests, busyRequests + 1]);
   expect([started.length, timers.size]).toEqual([busyRequests + startsPerTurn, 0]);
+});
+
+it("[G70] refuses only some requests in a turn, and only one after a long turn", async () => {
+  flood(busyRequests + 3 * refusalsPerTurn);
+  now = startWaitMs;
+  const refusedAfter = async (turnMs: number): Promise<number> => {
+    now += turnMs;
+    await nextTurn();
+    return refused.length;
+  };
+  const counts = [await refusedAfter(0), await refusedAfter(longTurnMs - 1), await refusedAfter(longTurnMs)];
+  expect(counts).toEqual([1, 1 + refusalsPerTurn, 2 + refusalsPerTurn]);
+  await allTurns();
+  expect([started.length, refused.length, timers.size]).toEqual([busyRequests, 3 * refusalsPerTurn, 0]);
+});
+
+it("[G70] is not busy after the requests' own timers have refused a queue", async () => {
+  flood(busyRequests + 10 * refusalsPerTurn);
+  now = refusedByMs;
+  await fire(timersOf(refusedByMs));
+  await allTurns();
+  flood(1);
+  started = [];
+  flood(255);
+  expect([refused.length, started.length]).toEqual([10 * refusalsPerTurn, 255]);
+});
+
+it("[G70] serves a flood newest first, until it has started half as many as still wait", async () => {
+  flood(busyRequests + 3 * floodRequests);
+  await allTurns();
+  const [newest, oldest] = [started.slice(busyRequests, -2 * floodRequests), started.slice(-2 * floodRequests)];
+  expect(newest).toEqual(upTo(floodRequests).map((at) => busyRequests + 3 * floodRequests - 1 - at));
+  expect(oldest).toEqual(upTo(2 * floodRequests).map((at) => busyRequests + at));
+});
+
+/** The last request that starts at once finds the gateway busy, so it is the first that counts. */
+const uncounted = busyRequests - 1;
+
+it("[G70] starts no request while enough of its kind wait for objects, but those of other kinds", async () => {
+  laneMs = 0;
+  flood(1_000);
+  await allTurns();
+  // The requests of one turn count only after that turn has started them.
+  expect(started.length - uncounted - backlogRequests).toSatisfy((more: number) => more >= 0 && more < startsPerTurn);
+  expect(send({ kind: () => "leases" })()).toBe("start");
+
+  const before = started.length;
+  for (const leave of leaveLane.splice(0, 2 * startsPerTurn)) leave();
+  await allTurns();
+  expect(started).toHaveLength(before + 2 * startsPerTurn);
+});
+
+it("[G70] lets more requests wait for distant objects", async () => {
+  laneMs = 300;
+  flood(1_000);
+  await allTurns();
+  expect(started.length - uncounted - 600).toSatisfy((more: number) => more >= 0 && more < startsPerTurn);
+});
+
+it("[G70] does not wait for ever for requests that never leave their lane", async () => {
+  laneMs = 0;
+  flood(busyRequests + 2 * backlogRequests - startsPerTurn);
+  await allTurns();
+  now = limits.gateway.backlogMs;
+  const late = send({});
+  await allTurns();
+  expect([late(), refused]).toEqual(["start", []]);
 });
 
 it.each([
@@ -128,7 +207,7 @@ it.each([
   [9_001, 8],
 ])("[G70] asks the clients of a queue of %i requests to wait for %i s", async (length, seconds) => {
   flood(busyRequests + length);
-  await fire(timersOf(startWaitMs).slice(0, 1));
+  await fire(timersOf(refusedByMs).slice(0, 1));
   expect(retryAfterSeconds).toEqual([seconds]);
 });
 
@@ -146,7 +225,7 @@ it("[G70] serves a crowd of different clients in the order of their arrival", as
   for (const at of upTo(count)) visit(at);
   await nextTurn();
   visit(count);
-  while (timersOf(0).length > 0) await nextTurn();
+  await allTurns();
   expect(order).toEqual(upTo(count + 1));
 });
 
@@ -180,7 +259,8 @@ it("[G70] counts the delay of a large body towards the wait for its start", asyn
   flood(requestsPerTurn);
   now = 100;
   await fire(timersOf(100));
-  await fire(timersOf(startWaitMs - 100));
+  now = startWaitMs;
+  await allTurns();
   expect(delayed()).toBe("refuse");
 });
 

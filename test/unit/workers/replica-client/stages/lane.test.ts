@@ -1,5 +1,5 @@
 /** The groups of a lane: their deadline, their size in bytes, and who waits for them. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { limits } from "../../../../../src/support/limits.ts";
 import { Lane } from "../../../../../workers/replica-client/stages/lane.ts";
 import { Fixture } from "../../fixture.ts";
@@ -74,6 +74,23 @@ it("a third request with a time limit sends the group if the first two were canc
   expect(groups).toHaveLength(1);
   await fixture.pass(1);
   expect(groups[1]?.items).toEqual(["a", "b", "c"]);
+});
+
+it("[G70] tells the scheduler of each wait, with the quickest recent time of a group", async () => {
+  const [fixture, { lane, groups }] = [new Fixture(), laneOf(1)];
+  const client = { request: new Request("http://127.0.0.1/"), isAudited: false, rootSecrets: [], address: () => null };
+  const context = { ...fixture.context, client };
+  const leave = vi.fn<() => void>();
+  const enter = vi.spyOn(context.memory.clients, "enterLane").mockReturnValue(leave);
+  for (const [at, tookMs] of [600, 200, 4_000, 0].entries()) {
+    const waiting = lane.wait(context, [lane.add(context, "a", 1, context.now() + 4_800)]);
+    await fixture.pass(tookMs);
+    expect(leave).toHaveBeenCalledTimes(at);
+    groups[at]?.settle(0, "result");
+    await waiting;
+  }
+  // A queue of 4 s raises the time only a little.
+  expect(enter.mock.calls).toEqual([0, 600, 200, 220].map((ms) => [client.request, ms]));
 });
 
 describe("[G72] while a group is a second late", () => {
