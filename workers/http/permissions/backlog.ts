@@ -47,6 +47,12 @@ export class Backlog {
     }
   }
 
+  /** When the oldest request is late. Infinity if there is none. */
+  get lateAt(): number {
+    const [oldest] = this.#requests.values();
+    return (oldest?.since ?? Infinity) + limits.gateway.backlogMs;
+  }
+
   /** @param request is asked for its kind only if some kind can be full. */
   isFullFor(request: { kind(): string }): boolean {
     if (this.#requests.size < limits.gateway.backlogRequests) return false;

@@ -37,6 +37,8 @@ export class Turns {
   readonly #queues = new Map<string, WaitingQueue<Entrant>>();
   /** When the pending timer of the next turn was set. */
   #timerSetAt = -Infinity;
+  /** When the pending timer of `#wakeWhenLate` fires. */
+  #wakeAt = -Infinity;
 
   /** @param isShared whether another client is active. */
   constructor(isShared: (client: string, now: number) => boolean) {
@@ -138,7 +140,24 @@ export class Turns {
     const turn = this.#turn;
     entrant.after(0, () => {
       // If several timers were set in one turn, the first begins the next.
-      if (turn === this.#turn) this.#beginTurn(entrant.now(), now);
+      if (turn === this.#turn) {
+        this.#beginTurn(entrant.now(), now);
+        if (this.#started === 0 && this.#queues.size > 0) this.#wakeWhenLate(entrant, entrant.now());
+      }
+      resolve();
+    });
+  }
+
+  /** If the objects hang and no request arrives, nothing else begins the turn that forgets the backlog. */
+  #wakeWhenLate(entrant: Entrant, now: number): void {
+    const { lateAt } = this.#backlog;
+    if (lateAt === Infinity || now < this.#wakeAt) return;
+    this.#wakeAt = lateAt;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    entrant.afterwards(promise);
+    entrant.after(lateAt - now, () => {
+      this.#wakeAt = -Infinity;
+      if (this.#queues.size > 0) this.#setTimer(entrant, entrant.now());
       resolve();
     });
   }
