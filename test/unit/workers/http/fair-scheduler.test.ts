@@ -29,12 +29,13 @@ beforeEach(() => {
   [laneMs, leaveLane] = [null, []];
 });
 
+function after(ms: number, then: () => void): () => void {
+  timers.set(then, ms);
+  return () => void timers.delete(then);
+}
+
 /** @returns a function that gives the request's verdict so far. */
 function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBytes = 0): () => string {
-  const after = (ms: number, fire: () => void) => {
-    timers.set(fire, ms);
-    return () => void timers.delete(fire);
-  };
   const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
   let state = "wait";
   const entrant = { ...usual, arrivedAt: now, now: () => now, after, ...given };
@@ -199,6 +200,58 @@ it("[G70] does not wait for ever for requests that never leave their lane", asyn
   const late = send({});
   await allTurns();
   expect([late(), refused]).toEqual(["start", []]);
+});
+
+it("[G70] starts waiting requests when those in the lanes are late, also if no further request arrives", async () => {
+  laneMs = 0;
+  flood(busyRequests + 2 * backlogRequests - startsPerTurn);
+  await allTurns();
+  now = limits.gateway.backlogMs;
+  await fire(timersOf(now));
+  await allTurns();
+  expect(started).toHaveLength(busyRequests + 2 * backlogRequests - startsPerTurn);
+});
+
+it("[G70] starts a waiting request of another kind behind a kind that is held", async () => {
+  laneMs = 0;
+  flood(1_000);
+  await allTurns();
+  const others = upTo(2 * startsPerTurn).map(() => send({ kind: () => "leases" }));
+  await allTurns();
+  expect(others.map((stateOf) => stateOf())).not.toContain("wait");
+});
+
+/** Starts a request in a busy gateway. @returns what names it in `enterLane`. */
+async function startCounted(): Promise<object> {
+  const request = {};
+  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
+  void queue.schedule(request, { ...usual, arrivedAt: now, now: () => now, after }, 0, async () => responses.promise);
+  await allTurns();
+  return request;
+}
+
+it("[G70] counts a request once, however many lanes have a copy of it", async () => {
+  flood(busyRequests);
+  const request = await startCounted();
+  for (let copy = 0; copy < backlogRequests; copy += 1) queue.enterLane(request, 0);
+  laneMs = 0;
+  flood(backlogRequests - 1);
+  await allTurns();
+  const next = send({});
+  await allTurns();
+  expect(next()).toBe("wait");
+  leaveLane[0]?.();
+  await allTurns();
+  expect(next()).toBe("start");
+});
+
+it("[G70] does not count the calls of a stream after its response", async () => {
+  flood(busyRequests);
+  const request = await startCounted();
+  expect(queue.enterLane(request, 0)).not.toBeNull();
+  responses.resolve();
+  await nextTurn();
+  expect(queue.enterLane(request, 0)).toBeNull();
 });
 
 it.each([

@@ -93,6 +93,23 @@ it("[G70] tells the scheduler of each wait, with the quickest recent time of a g
   expect(enter.mock.calls).toEqual([0, 600, 200, 220].map((ms) => [client.request, ms]));
 });
 
+it("[G70] tells the scheduler of a wait that ends without a result, and takes no timeout for a distance", async () => {
+  const [fixture, { lane, groups }] = [new Fixture(), laneOf(1)];
+  const client = { request: new Request("http://127.0.0.1/"), isAudited: false, rootSecrets: [], address: () => null };
+  const context = { ...fixture.context, client };
+  const leave = vi.fn<() => void>();
+  const enter = vi.spyOn(context.memory.clients, "enterLane").mockReturnValue(leave);
+  const until = context.now() + 4_800;
+  const entry = lane.add(fixture.context, "a", 1, until);
+  void lane.wait(context, [entry], until);
+  await fixture.pass(4_800);
+  expect(leave).toHaveBeenCalledOnce();
+
+  groups[0]?.settle(0, "timeout");
+  await lane.wait(context, [entry]);
+  expect(enter).toHaveBeenLastCalledWith(client.request, 0);
+});
+
 describe("[G72] while a group is a second late", () => {
   const { lateCallMs, coalescingWaitMs, gatewayMs } = limits.gateway;
 
