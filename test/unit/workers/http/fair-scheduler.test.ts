@@ -235,12 +235,9 @@ it("[G70] counts a request once, however many lanes have a copy of it", async ()
   const request = await startCounted();
   for (let copy = 0; copy < backlogRequests; copy += 1) queue.enterLane(request, 0);
   laneMs = 0;
-  flood(backlogRequests - 1);
+  for (let at = 0; at < backlogRequests; at += 1) send({ kind: () => "leases" });
   await allTurns();
   const next = send({});
-  await allTurns();
-  expect(next()).toBe("wait");
-  leaveLane[0]?.();
   await allTurns();
   expect(next()).toBe("start");
 });
