@@ -30,6 +30,8 @@ export class Turns {
   #open = { since: -Infinity, count: 0 };
   readonly #backlog = new Backlog();
   #turn = 0;
+  /** How many requests the current turn may start. */
+  #places: number = limits.gateway.startsPerTurn;
   /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
   #started = 0;
   readonly #startedBy = new Map<string, number>();
@@ -53,7 +55,7 @@ export class Turns {
     if (this.#takePlace(entrant, now)) {
       // The counts include earlier turns until a timer has run. So that timer is set before a request has to wait.
       const usedUpShare = this.#startedBy.get(entrant.client) === limits.gateway.requestsPerTurn;
-      const usedUpHalf = this.isBusy && 2 * this.#started >= limits.gateway.startsPerTurn;
+      const usedUpHalf = this.isBusy && 2 * this.#started >= this.#places;
       if (usedUpShare || usedUpHalf) this.#setTimer(entrant, now);
       return start;
     }
@@ -89,7 +91,7 @@ export class Turns {
   }
 
   get #isTurnFull(): boolean {
-    return this.isBusy && this.#started >= limits.gateway.startsPerTurn;
+    return this.isBusy && this.#started >= this.#places;
   }
 
   /** Counts a start of this request's client in the current turn. @returns false if the turn has no place for it. */
@@ -163,14 +165,15 @@ export class Turns {
   }
 
   #beginTurn(now: number, timerSetAt: number): void {
+    // A loop that stays busy runs timers too. After a long turn it first finishes its work, so that calls can leave.
+    const wasLong = now - timerSetAt >= limits.gateway.longTurnMs;
+    this.#places = wasLong ? limits.gateway.startsAfterLongTurn : limits.gateway.startsPerTurn;
     this.#turn += 1;
     this.#timerSetAt = -Infinity;
     this.#started = 0;
     this.#startedBy.clear();
     this.#backlog.forgetLate(now);
 
-    // A loop that stays busy runs timers too. Refusals then wait until it has finished its work, so that calls can leave.
-    const wasLong = now - timerSetAt >= limits.gateway.longTurnMs;
     this.#refuseOverdue(now, wasLong ? 1 : limits.gateway.refusalsPerTurn);
     this.#startWaiting(now);
   }

@@ -6,7 +6,8 @@ import type { Entrant } from "../../../../workers/http/permissions/turns.ts";
 import type { Verdict } from "../../../../workers/http/permissions/waiting-queue.ts";
 
 const { requestsPerTurn, busyRequests, startsPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
-const { backlogRequests, floodRequests, longTurnMs, refusalsPerTurn, refusedByMs } = limits.gateway;
+const { backlogRequests, floodRequests, longTurnMs, refusalsPerTurn, refusedByMs, startsAfterLongTurn } =
+  limits.gateway;
 /** Each timer with its length. */
 const timers = new Map<() => void, number>();
 let queue: FairScheduler;
@@ -125,14 +126,14 @@ it("[G70] starts some requests in each turn beside open ones, and forgets those 
 });
 
 it("[G70] serves the newest request of a queue that is far behind, and refuses those whose time is up", async () => {
-  flood(busyRequests + startsPerTurn + 2);
+  flood(busyRequests + startsAfterLongTurn + 2);
   now = newestFirstMs;
   await nextTurn();
-  expect(started[busyRequests]).toBe(busyRequests + startsPerTurn + 1);
+  expect(started[busyRequests]).toBe(busyRequests + startsAfterLongTurn + 1);
   now = startWaitMs;
   await allTurns();
   expect(refused).toEqual([busyRequests, busyRequests + 1]);
-  expect([started.length, timers.size]).toEqual([busyRequests + startsPerTurn, 0]);
+  expect([started.length, timers.size]).toEqual([busyRequests + startsAfterLongTurn, 0]);
 });
 
 it("[G70] refuses only some requests in a turn, and only one after a long turn", async () => {
@@ -147,6 +148,15 @@ it("[G70] refuses only some requests in a turn, and only one after a long turn",
   expect(counts).toEqual([1, 1 + refusalsPerTurn, 2 + refusalsPerTurn]);
   await allTurns();
   expect([started.length, refused.length, timers.size]).toEqual([busyRequests, 3 * refusalsPerTurn, 0]);
+});
+
+it("[G70] starts fewer requests after a long turn", async () => {
+  flood(busyRequests + 2 * startsPerTurn);
+  now = longTurnMs;
+  await nextTurn();
+  expect(started).toHaveLength(busyRequests + startsAfterLongTurn);
+  await nextTurn();
+  expect(started).toHaveLength(busyRequests + startsAfterLongTurn + startsPerTurn);
 });
 
 it("[G70] is not busy after the requests' own timers have refused a queue", async () => {
