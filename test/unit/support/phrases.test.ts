@@ -8,6 +8,7 @@ it("the phrases keep the words that stored data and other versions of Synod have
     "HTTP ",
     "expired: ",
     "has no handler for the queue",
+    "invalid-call: ",
     "job-key-reused: ",
     "lease-expired: ",
     "no result yet",
