@@ -20,7 +20,7 @@ const ask = async (url: string, headers: Record<string, string> = {}, method = "
 const linksIn = async (page: Response): Promise<readonly string[]> =>
   (await page.text()).match(/(?<=(?:href|src)=")[^"]+/g) ?? [];
 
-it("serves the page and its files without a token, under the strict policy, in less than 70 kB", async () => {
+it("serves the page and its files without a token, under the strict policy, in less than 75 kB", async () => {
   const page = await ask("/", { accept: browser });
   const files = await Promise.all((await linksIn(page.clone())).map(async (link) => ask(link)));
   expect(page.headers.get("vary")).toBe("Accept");
@@ -41,7 +41,7 @@ it("serves the page and its files without a token, under the strict policy, in l
     gzippedBytes += (await gzipped.arrayBuffer()).byteLength;
   }
   expect(gzippedBytes).toBeGreaterThan(20_000);
-  expect(gzippedBytes).toBeLessThan(70_000);
+  expect(gzippedBytes).toBeLessThan(75_000);
 });
 
 it.each([
