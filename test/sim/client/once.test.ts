@@ -3,9 +3,9 @@ import { inspect } from "node:util";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import type { SynodError } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
-import { deployment, pause } from "./deployment.ts";
-import { useVirtualTime, within } from "./scripted-server.ts";
-import { spyOnWarnings } from "./warnings.ts";
+import { deployment, pause } from "../../unit/client/deployment.ts";
+import { useVirtualTime, within } from "../../unit/client/scripted-server.ts";
+import { spyOnWarnings } from "../../unit/client/warnings.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());

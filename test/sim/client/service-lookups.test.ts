@@ -2,10 +2,10 @@
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { RegisterOptions, Service, ServiceOptions, SynodOptions } from "../../../src/client/index.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
-import { deployment, pause, type Network } from "./deployment.ts";
-import { problemOf, scripted, useVirtualTime, within } from "./scripted-server.ts";
-import { spyOnWarnings } from "./warnings.ts";
-import { idsOf, add } from "./instances.ts";
+import { deployment, pause, type Network } from "../../unit/client/deployment.ts";
+import { problemOf, scripted, useVirtualTime, within } from "../../unit/client/scripted-server.ts";
+import { spyOnWarnings } from "../../unit/client/warnings.ts";
+import { idsOf, add } from "../../unit/client/instances.ts";
 
 useVirtualTime();
 afterAll(digestAtOnce());
