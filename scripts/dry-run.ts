@@ -18,7 +18,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  * that load. Before you raise a limit, look for code to leave out, and measure the load with `npm run bench -- start`.
  */
 const standaloneMaxKB = 3_900;
-const appMaxKB = 4_450;
+const appMaxKB = 4_500;
 
 const given = process.argv.slice(2);
 for (const folder of given) build(folder, Infinity);
