@@ -206,7 +206,7 @@ export const tokenChecks: readonly Twin[] = [
     file: results,
     find: "const isBlind = nearest === null && !wasUsable;",
     replace: "const isBlind = false;",
-    check: "test/sim/gray/old-token-records.slow.test.ts",
+    check: "test/sim/gray/old-token-records.test.ts",
     expected: /with an old record/,
   },
 ];

@@ -12,7 +12,7 @@ export const identity: readonly Twin[] = [
     file: "src/replica/regions/succession.ts",
     find: "contact: true,",
     replace: "contact: false,",
-    check: "test/sim/changes/late-answers.slow.test.ts",
+    check: "test/sim/changes/late-answers.test.ts",
     expected: /\[F5\] the sound acceptor/,
   },
 ];

@@ -59,7 +59,7 @@ export const registering: readonly Twin[] = [
     file: "workers/features/services/changes.ts",
     find: '"quota-exceeded" ? [change] : []',
     replace: '"quota-exceeded" ? [] : []',
-    check: "test/sim/full-store.slow.test.ts",
+    check: "test/sim/full-store.test.ts",
     expected: /\[S30\]/,
   },
   {
