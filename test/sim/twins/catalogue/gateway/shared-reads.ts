@@ -2,7 +2,7 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "shared reads";
-const check = "test/sim/shared-reads.slow.test.ts";
+const check = "test/sim/shared-reads.test.ts";
 const coalesce = "workers/replica-client/stages/coalesce.ts";
 
 /** Code that returns the lane's unanswered entry for `key`, even if its call has left. Otherwise it runs `add`. */

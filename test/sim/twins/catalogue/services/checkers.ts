@@ -3,7 +3,7 @@ import type { Twin } from "../../twin.ts";
 
 const area = "checkers";
 const executor = "workers/objects/checker/checker-executor.ts";
-const faults = "test/sim/services/checker-faults.slow.test.ts";
+const faults = "test/sim/services/checker-faults.test.ts";
 
 export const checkers: readonly Twin[] = [
   {

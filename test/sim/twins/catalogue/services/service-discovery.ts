@@ -2,7 +2,7 @@
 import type { Twin } from "../../twin.ts";
 
 const area = "service discovery";
-const outages = "test/sim/services/outages.slow.test.ts";
+const outages = "test/sim/services/outages.test.ts";
 
 export const serviceDiscovery: readonly Twin[] = [
   {
