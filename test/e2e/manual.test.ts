@@ -52,6 +52,8 @@ beforeAll(async () => {
   }
   for (const name of ["synod.py", "lookup.py", "offset.py"])
     write(`guides-http/${name}`, readFileSync(join(root, "examples/python", name), "utf8"));
+  for (const name of ["synod.py", "commit.py", "participant.py"])
+    write(`guides-decisions/${name}`, readFileSync(join(root, "examples/python", name), "utf8"));
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
 });
 
