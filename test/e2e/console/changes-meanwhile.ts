@@ -85,7 +85,7 @@ export const waiterGetsLock: Meanwhile = {
     const { holder } = await ask<{ holder: { token: number } }>("GET", `/locks/${name}`);
     await ask("DELETE", `/locks/${name}/${holder.token}`);
   },
-  says: /now holds the lock/,
+  says: /now holds the lock.*The next in line takes over/,
 };
 
 export const permitIsTaken: Meanwhile = {
