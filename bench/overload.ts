@@ -51,6 +51,7 @@ interface Measured {
   readonly capacity: number;
   readonly share: number;
   readonly keptLock: boolean;
+  readonly hasCrashed: boolean;
   readonly slowestPutMs: number;
   readonly attempts: Crowd["attempts"];
 }
@@ -63,6 +64,16 @@ async function letDrain(system: System): Promise<void> {
     if (used(system).cpuMs - before < 50) return;
   }
 }
+
+/** Waits for a server that is starting again. */
+async function untilReachable({ gateways: [url = ""] }: System): Promise<void> {
+  for (const until = performance.now() + callTimeoutMs; performance.now() < until; await setTimeout(250)) {
+    if ((await fetch(url, { method: "HEAD" }).catch(() => null)) !== null) return;
+  }
+  throw new Error(`${url} has not returned after the load`);
+}
+
+const pidsOf = ({ roots }: System): string => roots.map(({ pid }) => pid).join();
 
 /** @returns the rows of one kind of call. Each kind gets new servers, so that it inherits no data or damage. */
 async function rowsOf(run: OwnRun, resources: Resources, server: Server, call: Call): Promise<(readonly string[])[]> {
@@ -88,6 +99,7 @@ async function rowsOf(run: OwnRun, resources: Resources, server: Server, call: C
   for (let round = 0; round < run.rounds; round += 1) {
     const capacity = await rateIn(run.isQuick ? 1_000 : 3_000);
     for (const [name, measured] of results) {
+      const pids = pidsOf(system);
       await askQuiet("begin");
       const { share, successes, resumedAt, attempts } = await withCrowd(async (crowd) => ({
         ...(await loads[name].run({ system, crowd, capacity, heedsRetryAfter: run.isSet("retry-after") })),
@@ -95,7 +107,9 @@ async function rowsOf(run: OwnRun, resources: Resources, server: Server, call: C
       }));
       const { keptLock, puts } = await askQuiet("end");
       const slowestPutMs = Math.max(0, ...puts.filter(({ at }) => at >= resumedAt).map(({ ms }) => ms));
-      const one = { capacity: Math.round(capacity), share, keptLock, slowestPutMs, attempts };
+      await untilReachable(system);
+      const hasCrashed = pidsOf(system) !== pids;
+      const one = { capacity: Math.round(capacity), share, keptLock, hasCrashed, slowestPutMs, attempts };
       progress(`${server.title}, ${call}, ${name}: ${JSON.stringify({ ...one, successes })}`);
       measured.push(one);
     }
@@ -105,13 +119,15 @@ async function rowsOf(run: OwnRun, resources: Resources, server: Server, call: C
 
 function cellsOf(rounds: readonly Measured[]): readonly string[] {
   const medianOf = (figure: (one: Measured) => number): string => whole(median(rounds.map(figure)));
+  const countOf = (holds: (one: Measured) => boolean): string => `${rounds.filter(holds).length} of ${rounds.length}`;
   return [
     medianOf(({ capacity }) => capacity),
     `${medianOf(({ share }) => 100 * share)} %`,
     ...(["not-applied", "timeout", "error", "unsent"] as const).map((ending) =>
       medianOf(({ attempts }) => attempts[ending]),
     ),
-    `${rounds.filter(({ keptLock }) => keptLock).length} of ${rounds.length}`,
+    countOf(({ hasCrashed }) => hasCrashed),
+    countOf(({ keptLock }) => keptLock),
     medianOf(({ slowestPutMs }) => slowestPutMs),
   ];
 }
@@ -120,7 +136,8 @@ async function measure(run: OwnRun): Promise<Report> {
   const chosen = run.choices("servers", keysOf(servers)) ?? keysOf(servers);
   const programs = chosen.includes("etcd") ? { programs: [installedEtcd()] } : {};
   const attempts = ["Refused", "Timed out", "Other errors", "No free connection"];
-  const rows = [["Server", "Calls", "Load", "Capacity", "Goodput", ...attempts, "Lock kept", "Slowest quiet put, ms"]];
+  const harms = ["Crashed", "Lock kept", "Slowest quiet put, ms"];
+  const rows = [["Server", "Calls", "Load", "Capacity", "Goodput", ...attempts, ...harms]];
   for (const name of chosen) {
     for (const call of run.choices("calls", calls) ?? calls) {
       const more = await withResources(async (resources) => rowsOf(run, resources, servers[name], call));

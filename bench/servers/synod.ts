@@ -13,10 +13,17 @@ const ownCheckout = join(import.meta.dirname, "../..");
 export async function startSynodProcess(resources: Resources, root = ownCheckout): Promise<System> {
   const { startSingle } = (await import(resolve(root, "src/launcher/single.ts"))) as typeof Launcher;
   const log = (line: string): void => resources.log.add(line);
-  const { url, pid, stop } = await startSingle({ dataDir: resources.subdirectory(randomUUID()), port: 0, log });
-  resources.add(stop);
-  await fetch(`${url}/kv/bench`, { method: "PUT", body: "hello" });
-  return { name: "Synod", language: "synod", gateways: [url], roots: [{ role: "runtime", pid }] };
+  const single = await startSingle({ dataDir: resources.subdirectory(randomUUID()), port: 0, log });
+  resources.add(single.stop);
+  await fetch(`${single.url}/kv/bench`, { method: "PUT", body: "hello" });
+  const runtime = {
+    role: "runtime",
+    // The launcher replaces a runtime that has run out of file descriptors.
+    get pid(): number {
+      return single.pid;
+    },
+  };
+  return { name: "Synod", language: "synod", gateways: [single.url], roots: [runtime] };
 }
 
 /**
