@@ -42,6 +42,18 @@ it("the commands of the manual print what it says", async () => {
   expect(await eventually("the record", recorded)).toMatchObject({ last: { revision: 2, by: "command" } });
 });
 
+it("refuses - as the directory, and takes ./-", async () => {
+  const refused = await run(["backup", "-"]);
+  expect(refused).toMatchObject({ code: 2, stdout: "" });
+  expect(refused.stderr).toContain("cannot go to standard output");
+  expect(readdirSync(directory)).not.toContain("-");
+
+  const server = { url: await newServer() };
+  await succeeds("kv put a b", server);
+  await succeeds("backup ./-", server);
+  expect(await succeeds("backup list -")).toContain("default");
+});
+
 it("the manual's commands undo each mistake, and so does the command that a restore prints", async () => {
   const shell = { command, directory: join(directory, "ada's $HOME"), url: await newServer() };
   mkdirSync(shell.directory);
