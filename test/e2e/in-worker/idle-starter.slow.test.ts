@@ -1,5 +1,5 @@
 /** Counts the rows that the project of `synod init` writes in a day without visitors, in the real runtime. */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
@@ -8,14 +8,18 @@ import { Synod } from "../../../src/client/index.ts";
 import { withConsole } from "../../../src/launcher/console.ts";
 import { startSingle } from "../../../src/launcher/single.ts";
 import { Counted } from "../../support/cost/counted.ts";
-import { difference, rowsWrittenIn } from "../../support/cost/counts.ts";
+import { difference, rowsWrittenIn, type Counts } from "../../support/cost/counts.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const dayMs = 86_400_000;
+const read = (file: string): string => readFileSync(join(root, "examples/worker", file), "utf8");
+const cronMs = 60_000 * Number(/"crons": \["\*\/(\d+) \* \* \* \*"\]/.exec(read("wrangler.jsonc"))?.[1]);
+const mostRows = Number(/writes under ([\d,]+) rows a day/.exec(read("README.md"))?.[1]?.replace(",", ""));
 
 /** The project's `Jobs` with the counting objects. Their clock is ahead of the runtime's, so the test rings their alarms. */
 const contents = `
   import counting, { Replica as Counting } from "./test/support/cost/worker/entry.ts";
+  import app from "./examples/worker/src/index.ts";
   import { complete } from "./workers/defaults.ts";
   export * from "./test/support/cost/worker/entry.ts";
   export { Jobs } from "./examples/worker/src/index.ts";
@@ -32,13 +36,14 @@ const contents = `
     async fetch(request, env, ctx) {
       const [, action, region] = new URL(request.url).pathname.split("/");
       if (action === "ring") await env.REPLICA.getByName("default/" + region).ring();
+      else if (action === "cron") await app.scheduled(null, env, ctx);
       else if (action === "evict") await env.REPLICA.getByName("default/" + region).evict().catch(() => {});
       else return counting.fetch(request, complete(env, ctx.exports), ctx);
       return new Response(null);
     },
   };`;
 
-it("the idle project writes fewer than 1,000 rows a day, and its schedule fires", { timeout: 900_000 }, async () => {
+it("with its cron trigger, the idle project writes as few rows as its README says", { timeout: 900_000 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "synod-idle-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const entry = join(directory, "entry.js");
@@ -67,16 +72,37 @@ it("the idle project writes fewer than 1,000 rows a day, and its schedule fires"
   await forwardTo(midnight);
   await expect.poll(async () => (await fetch(`${counted.url}/schedules`)).text()).toContain('"report"');
 
-  const before = await counted.quiet();
-  for (;;) {
-    const rows = rowsWrittenIn(difference(await counted.quiet(), before));
-    expect(rows).toBeLessThan(1000);
-    const alarms = (await counted.weigh("default")).map(({ region, alarmAt }) => ({ region, at: alarmAt ?? Infinity }));
-    const [next] = alarms.toSorted((a, b) => a.at - b.at);
-    if (next === undefined || next.at > midnight + dayMs) break;
-    await forwardTo(next.at);
-    await fetch(`${counted.url}/ring/${next.region}`);
+  /** Rings the alarms that are due until `end`. @returns the rows written since `before`. */
+  async function rowsUntil(end: number, before: Counts): Promise<number> {
+    for (;;) {
+      const rows = rowsWrittenIn(difference(await counted.quiet(), before));
+      expect(rows).toBeLessThan(mostRows);
+      const alarms = (await counted.weigh("default")).map(({ region, alarmAt }) => ({
+        region,
+        at: alarmAt ?? Infinity,
+      }));
+      const [next] = alarms.toSorted((a, b) => a.at - b.at);
+      if (next === undefined || next.at > end) return rows;
+      await forwardTo(next.at);
+      await fetch(`${counted.url}/ring/${next.region}`);
+    }
   }
+
+  const scheduleRows = await rowsUntil(midnight + dayMs, await counted.quiet());
+
+  // Each run of the trigger finds the objects asleep, so a few runs stand for those of a day.
+  const runs = 4;
+  let cronRows = 0;
+  for (let run = 1; run <= runs; run += 1) {
+    const at = midnight + dayMs + run * cronMs;
+    await forwardTo(at);
+    const before = await counted.quiet();
+    expect((await fetch(`${counted.url}/cron`)).status).toBe(200);
+    cronRows += await rowsUntil(at + cronMs, before);
+  }
+  const dayRows = scheduleRows + (cronRows / runs) * (dayMs / cronMs);
+  expect(dayRows).toBeLessThan(mostRows);
+  expect(dayRows, "the README's bound is close").toBeGreaterThan(mostRows / 2);
   expect(await synod.schedule("report").get()).toMatchObject({ started: 1 });
   expect(await synod.get("last-report")).not.toBeNull();
 });
