@@ -13,7 +13,7 @@ import { startSingle } from "../../src/launcher/single.ts";
 import type { startSynod, TestSynod } from "../../src/testing/types.d.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { served } from "../support/served.ts";
-import { inNode, inOutage, useBuiltPackage } from "./support/test-kit.ts";
+import { inNode, inOutage, plainest, useBuiltPackage } from "./support/test-kit.ts";
 
 const { project, dist, node } = useBuiltPackage();
 const authority = certificateAuthority(project);
@@ -370,10 +370,13 @@ it("stops at the end of `await using`, in a loader that cannot require an ES mod
   );
 });
 
-it("passes the guide's test in Node", async () => {
-  writeFileSync(join(project, "auction.mjs"), inNode);
-  expect(await node("auction.mjs")).toMatch(/pass 1\b/);
-});
+it.each(Object.entries({ order: plainest, auction: inNode }))(
+  "passes the guide's test %s in Node",
+  async (name, text) => {
+    writeFileSync(join(project, `${name}.mjs`), text);
+    expect(await node(`${name}.mjs`)).toMatch(/pass 1\b/);
+  },
+);
 
 it("passes the guide's test of an outage", async () => {
   writeFileSync(join(project, "outage.mjs"), inOutage);

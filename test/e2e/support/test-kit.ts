@@ -11,7 +11,7 @@ export const root: string = resolve(import.meta.dirname, "../../..");
 
 const guide = readFileSync(join(root, "docs/guides/testing.md"), "utf8");
 const blocks = [...guide.matchAll(/^```js\n(.*?)^```/gms)].map(([, code = ""]) => code);
-export const [inNode = "", inWorker = ""] = blocks;
+export const [plainest = "", inNode = "", inWorker = ""] = blocks;
 export const inOutage: string = blocks.find((code) => code.startsWith("// outage.test.mjs")) ?? "";
 
 interface BuiltPackage {
