@@ -6,6 +6,8 @@
  * `npm run cost -- app seconds waiting` counts a job whose handler waits for 0.3 s.
  * `npm run cost -- fleet [CASE]` counts only the bill of 50 instances, for each kind of client.
  * `npm run cost -- standing [USE...]` prices only what stays on, in the simulator. Without a use, it writes the manual's table.
+ * `npm run cost -- steady` writes the manual's table of calls at a steady rate, also from the simulator.
+ * `npm run cost -- taught [FILE]` prices the programs of the guides and the examples that keep running.
  * `npm run cost -- keys` counts only what the keys of jobs add, at 100 jobs a second.
  * `npm run cost -- limits` counts only the calls of rate limits, and `npm run cost -- decisions` only decisions.
  */
@@ -41,6 +43,8 @@ import { jobLives, SteadyNamespace } from "./cost/jobs.ts";
 import { reads, renewals, writes, type Operation } from "./cost/operations.ts";
 import { rateLimits } from "./cost/rate-limits.ts";
 import { printStanding } from "./cost/standing.ts";
+import { printSteady } from "./cost/steady.ts";
+import { printTaught } from "./cost/taught.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import { print, printHead, printTable } from "../test/support/measuring/report.ts";
 
@@ -129,10 +133,10 @@ async function stored(synod: Counted, namespace: string, work: (client: Client) 
 }
 
 const [part, only = ""] = process.argv.slice(2);
-if (part === "standing") {
-  await printStanding(process.argv.slice(3));
-  process.exit(0);
-}
+if (part === "standing") await printStanding(process.argv.slice(3));
+if (part === "steady") await printSteady();
+if (part === "taught") await printTaught(only);
+if (part === "standing" || part === "steady" || part === "taught") process.exit(0);
 printHead(
   "npm run cost",
   `Three acceptors and three replicas, the gateway in the leader's region; the deployed code in one process of the runtime, with every call, statement and alarm of an object added up.

@@ -12,6 +12,6 @@ console.log(`${name} leads`);
 const signal = AbortSignal.any([seat.signal, stopping.signal]);
 for (let step = 1; !signal.aborted; step += 1) {
   await seat.put("primary/step", String(step));
-  await pause(1000, undefined, { signal }).catch(() => undefined);
+  await pause(60_000, undefined, { signal }).catch(() => undefined);
 }
 console.log(`${name} ends`);

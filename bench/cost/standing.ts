@@ -10,24 +10,32 @@ import { priceStandingUse, standingUses, type StandingCost, type StandingUse } f
 import { markdownOf, print, printTable } from "../../test/support/measuring/report.ts";
 
 const page = new URL("../../docs/operating/cost-and-speed.md", import.meta.url);
-const block = /^(<!-- measured: standing -->)$[^]*?^(<!-- end -->)$/m;
 
 const bill = ({ dollars }: StandingCost): string => `$${dollars.toFixed(dollars < 10 ? 2 : 0)}`;
 
 const freeShare = ({ freePlan: { share, limit } }: StandingCost): string =>
-  `${Math.round(100 * share).toLocaleString("en-GB")}% of the ${limit}`;
+  `${Math.round(100 * share).toLocaleString("en-GB")}% (${limit})`;
 
-function formatCounts(cost: StandingCost): string[] {
+export const countHeadings: readonly string[] = [
+  "requests",
+  "calls",
+  "rows written",
+  "rows read",
+  "objects awake",
+  "bill",
+  "free plan",
+];
+
+export function formatCounts(cost: StandingCost): string[] {
   const counts = [cost.workerRequests, cost.objectRequests, cost.rowsWritten, cost.rowsRead];
   const millions = counts.map((count) => (count / 1e6).toFixed(2));
   return [...millions, cost.awakeObjects.toFixed(2), `$${cost.dollars.toFixed(2)}`, freeShare(cost)];
 }
 
-function writeTable(costs: ReadonlyMap<string, Readonly<Record<Gateways, StandingCost>>>): void {
-  const table = markdownOf([
-    ["What stays on", "One gateway in each region", "One gateway for each program", "Share of the free plan"],
-    ...[...costs].map(([title, { shared, own }]) => [title, bill(shared), bill(own), freeShare(shared)]),
-  ]);
+/** Replaces the measured block of that name in the page on costs. */
+export function writeTable(name: string, rows: readonly (readonly string[])[]): void {
+  const block = new RegExp(`^(<!-- measured: ${name} -->)$[^]*?^(<!-- end -->)$`, "m");
+  const table = markdownOf(rows);
   const text = readFileSync(page, "utf8");
   if (!block.test(text)) throw new Error(`${page.pathname} has no block for the table`);
   writeFileSync(
@@ -53,9 +61,10 @@ export async function printStanding(chosen: readonly string[]): Promise<void> {
     if (own !== shared) rows.push([`${name}, own gateways`, ...formatCounts(own)]);
   }
   print("What stays on, simulated, in millions a month, with later deletions:\n");
-  printTable([
-    ["use", "requests", "calls", "rows written", "rows read", "objects awake", "bill", "free plan"],
-    ...rows,
+  printTable([["use", ...countHeadings], ...rows]);
+  if (chosen.length > 0) return;
+  writeTable("standing", [
+    ["What stays on", "One gateway in each region", "One gateway for each program", "Share of the free plan"],
+    ...[...costs].map(([title, { shared, own }]) => [title, bill(shared), bill(own), freeShare(shared)]),
   ]);
-  if (chosen.length === 0) writeTable(costs);
 }

@@ -30,8 +30,8 @@ const pages = [
 ];
 const outageImage = "docs/images/outage.svg";
 const latencyImage = "docs/images/latency.svg";
-/** The block `standing` belongs to `bench/cost/standing.ts`. */
-const block = /^(<!-- measured: (?!standing )(\S+) -->)$[^]*?^(<!-- end -->)$/gm;
+/** The blocks `standing` and `steady` belong to `bench/cost`. */
+const block = /^(<!-- measured: (?!standing |steady )(\S+) -->)$[^]*?^(<!-- end -->)$/gm;
 
 function required<Figure>(figure: Figure | undefined, name: string): Figure {
   if (figure === undefined) throw new CommandError(`the run has not measured ${name}`);

@@ -9,10 +9,10 @@ class Hello(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(f"hello from {port}".encode())
 
-def tell_synod(method, path, body=None):
+def tell_synod(method, path, body=None, more={}):
     """Only logs a failure, and returns None, because the instance can serve its clients without Synod."""
     try:
-        status, text = send(method, path, body and json.dumps(body), timeout=7)  # leaves time to renew in the ttl
+        status, text = send(method, path, body and json.dumps(body), more, timeout=7)  # leaves time to renew in the ttl
         if status <= 201:
             return json.loads(text)
         print(text, file=sys.stderr)
@@ -29,7 +29,8 @@ is_registered = False  # so the first request replaces what an earlier process h
 while not end.is_set():
     next_renewal = time.monotonic() + 5
     if is_registered:  # a renewal keeps what an operator has changed, and a PUT would undo it
-        results = tell_synod("POST", "/services", {"renew": [{"service": "hello", "instance": name}]})
+        may_wait = {"Synod-Renewal": "wait"}  # the renewals of many instances then share a write, which costs less
+        results = tell_synod("POST", "/services", {"renew": [{"service": "hello", "instance": name}]}, may_wait)
         is_registered = results is None or results["renew"][0]["status"] != 404
     if not is_registered:
         fields = {"address": "127.0.0.1", "port": port, "ttl": 15}

@@ -54,6 +54,7 @@ beforeAll(async () => {
     write(`guides-http/${name}`, readFileSync(join(root, "examples/python", name), "utf8"));
   for (const name of ["synod.py", "commit.py", "participant.py"])
     write(`guides-decisions/${name}`, readFileSync(join(root, "examples/python", name), "utf8"));
+  write("canary.ts", readFileSync(join(root, "examples/canary.ts"), "utf8"));
   synod = await launch(root, join(directory, "data"), ["--checks", "private"]);
 });
 
@@ -88,11 +89,10 @@ describe.concurrent("the examples print what the page shows", () => {
   });
 });
 
-describe("the roll-out of the guide to services", () => {
-  const cwd = join(directory, "guides-services");
+describe("examples/canary.ts", () => {
   const start = (port: number) => {
     const env = { ...process.env, SYNOD_URL: `http://127.0.0.1:${port}/ns/rollout`, NO_PROXY: "*" };
-    return promisify(execFile)(process.execPath, ["rollout.ts"], { cwd, env, timeout: 60_000 });
+    return promisify(execFile)(process.execPath, ["canary.ts"], { cwd: directory, env, timeout: 60_000 });
   };
   async function listen(server: Server, port = 0): Promise<number> {
     await once(server.listen(port, "127.0.0.1"), "listening");
@@ -109,7 +109,7 @@ describe("the roll-out of the guide to services", () => {
     const running = start(port);
     expect(String(await once(running.child.stderr ?? proxy, "data"))).toContain("check the address");
     await listen(proxy, port);
-    expect((await running).stdout).toContain("v2 in b");
+    expect((await running).stdout).toBe("ada v1 in a\ngrace v2 in a\nada v1 in b\ngrace v2 in b\n");
   });
 
   it("ends if the address is that of another server", async () => {

@@ -38,6 +38,7 @@ async function createQuiz(): Promise<string> {
   const routes = blockWith("app.put(").replace("ttl: 30", "ttl: 900");
   edit("src/index.ts", (text) => text.replace("export default app", (last) => routes + last));
   writeFileSync(join(project, "public/quiz.html"), blockWith("<!doctype html>"));
+  writeFileSync(join(project, "public/time.html"), blockWith("document.body"));
   return project;
 }
 
@@ -72,6 +73,11 @@ it("the guide's quiz counts down through a jump of the clock and the back button
     await using synod = new Synod(`${url}/synod`, { token: rootToken, timeout: 120 });
     const page = await pageWithHistory();
     await page.addInitScript("{ const now = Date.now; Date.now = () => now() - 3_600_000; }");
+
+    await page.goto(`${url}/time`);
+    const shownErrorMs = async (): Promise<number> =>
+      Math.abs(Date.now() - Date.parse(String(await textIn(page, "body"))));
+    await expect.poll(shownErrorMs).toBeLessThan(600_000);
 
     // Without the time, the page must say so instead of waiting in silence.
     await page.route("**/synod/time?*", async (route) => route.fulfill({ status: 404 }));
