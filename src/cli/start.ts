@@ -1,9 +1,8 @@
 /**
  * `synod start`, which is also `npm start`. The launcher in `src/launcher` is loaded only when this command runs, so
- * that the other commands start without it.
+ * that the other commands start without it. The demo, which needs the whole library, is loaded only for `--demo`.
  */
 import { command } from "./command.ts";
-import { runDemo } from "./demo/demo.ts";
 
 export const start = command({
   name: "start",
@@ -37,7 +36,8 @@ SSL_CERT_FILE names a PEM file with private certificate authorities, for health 
 The log goes to standard error. Exit codes: 2 a wrong flag, 1 any other error.`,
   async run({ values, switches }) {
     const { launch } = await import("../launcher/launch.ts");
-    await launch(values, switches.has("json"), switches.has("demo") ? runDemo : null);
+    const demo = switches.has("demo") ? (await import("./demo/demo.ts")).runDemo : null;
+    await launch(values, switches.has("json"), demo);
     return 0;
   },
 });

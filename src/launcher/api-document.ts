@@ -4,45 +4,27 @@
  */
 import type { Plugin } from "esbuild";
 import { execFile } from "node:child_process";
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { replace } from "./console.ts";
+import { generating, replace } from "./console.ts";
+import { keptBuild } from "./kept-build.ts";
 
 const repository = resolve(import.meta.dirname, "../..");
 const modulePath = "workers/features/openapi/routes/document.js";
 
-/** A hash of every file that the document can depend on. */
-function hashOfSources(root: string): string {
-  const hash = createHash("sha256").update(readFileSync(join(root, "package.json")));
-  for (const folder of ["scripts/api", "src", "workers"])
-    for (const entry of readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
-      if (entry.isFile() && entry.name.endsWith(".ts")) hash.update(readFileSync(join(entry.parentPath, entry.name)));
-  return hash.digest("hex");
-}
-
-/** The generator loads all routes, which is slow. So it runs only if a source has changed since its last run. */
-export async function buildApiDocument(root = repository): Promise<void> {
-  const [module, lastHash] = [join(root, modulePath), join(root, ".cache/api-document")];
-  const hash = hashOfSources(root);
-  if (existsSync(module) && existsSync(lastHash) && readFileSync(lastHash, "utf8") === hash) return;
-  const { stdout } = await promisify(execFile)(process.execPath, [join(root, "scripts/api/print-module.ts")], {
-    maxBuffer: Infinity,
+/**
+ * The generator loads all routes, which is slow. So it runs only if a source or a package has changed since its last run.
+ * @returns the module's text.
+ */
+export async function buildApiDocument(root = repository): Promise<string> {
+  const bytes = await keptBuild(root, "api-document", async () => {
+    const args = [join(root, "scripts/api/print-module.ts")];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { encoding: "buffer", maxBuffer: Infinity });
+    return { output: stdout, inputs: [] };
   });
-  replace(module, stdout);
-  mkdirSync(dirname(lastHash), { recursive: true });
-  replace(lastHash, hash);
+  const module = new TextDecoder().decode(bytes);
+  replace(join(root, modulePath), module);
+  return module;
 }
 
-/** Builds the document of the checkout that is being bundled. */
-export const withApiDocument: Plugin = {
-  name: "api-document",
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /^\.\/document\.js$/ }, async ({ resolveDir }) => {
-      const [root, path] = [resolve(resolveDir, "../../../.."), join(resolveDir, "document.js")];
-      if (path !== join(root, modulePath)) return null;
-      await buildApiDocument(root);
-      return { path };
-    }),
-};
+export const withApiDocument: Plugin = generating(modulePath, buildApiDocument);

@@ -1,13 +1,11 @@
-/** Bundles `workers/gateway.ts` and its imports into one module. Modules that the runtime provides are left out. */
-import { build } from "esbuild";
+/** Gives a launcher its Worker as one module. A Worker of the checkout is built again only after a change. */
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { withApiDocument } from "./api-document.ts";
-import { withConsole } from "./console.ts";
 import { LauncherError } from "./errors.ts";
 import { writeFile } from "./files.ts";
+import { keptBuild, type Built } from "./kept-build.ts";
 
 const root = new URL("../../", import.meta.url);
 
@@ -39,23 +37,11 @@ function sharedBundleOf(entry: string): string | null {
   return isConstant ? join(builds, `${hash("sha256", entry)}.js`) : null;
 }
 
-async function bundleOf(entry: string): Promise<Uint8Array> {
-  const { outputFiles } = await build({
-    entryPoints: [entry],
-    write: false,
-    bundle: true,
-    format: "esm",
-    target: "es2024",
-    conditions: ["workerd", "worker", "browser"],
-    external: ["cloudflare:*", "node:*"],
-    plugins: [withConsole, withApiDocument],
-    logLevel: "silent",
-  }).catch((error: unknown) => {
-    throw new LauncherError(`the worker does not build: ${(error as Error).message}`);
-  });
-  const [module] = outputFiles;
-  if (module === undefined) throw new Error("one module is built");
-  return module.contents;
+export async function bundleOf(entry: string, checkout = fileURLToPath(root)): Promise<Uint8Array> {
+  // Loading esbuild takes time, and most starts do not need it.
+  const build = async (): Promise<Built> => (await import("./build-worker.ts")).buildWorker(entry);
+  const path = relative(checkout, entry).split(sep);
+  return path[0] === "workers" ? keptBuild(checkout, path.join("+"), build) : (await build()).output;
 }
 
 /** The compatibility date of the deployment, which determines the behaviour of the runtime. */

@@ -6,9 +6,10 @@
 import { build, type Metafile, type Plugin } from "esbuild";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { extname, join, resolve } from "node:path";
+import { basename, extname, join, resolve } from "node:path";
 
 const repository = resolve(import.meta.dirname, "../..");
+const consoleModule = "workers/console/files.js";
 
 const types: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
@@ -24,7 +25,9 @@ const fileOf = (extension: string, text: string) => ({
 });
 
 /** @param root the checkout whose console is built. @returns the inputs of the bundle, for their licences. */
-export async function buildConsole(root = repository): Promise<Metafile> {
+export const buildConsole = async (root = repository): Promise<Metafile> => (await buildModule(root)).metafile;
+
+async function buildModule(root: string): Promise<{ readonly module: string; readonly metafile: Metafile }> {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: ["console/main.tsx", "console/style.css", "console/icon.svg"],
@@ -48,8 +51,8 @@ export async function buildConsole(root = repository): Promise<Metafile> {
   );
   const page = fileOf(".html", html);
   const module = `export const page = ${JSON.stringify(page)};\nexport const files = ${JSON.stringify(files)};\n`;
-  replace(join(root, "workers/console/files.js"), module);
-  return metafile;
+  replace(join(root, consoleModule), module);
+  return { module, metafile };
 }
 
 /**
@@ -63,14 +66,33 @@ export function replace(path: string, text: string): void {
   renameSync(draft, path);
 }
 
-/** Builds the console of the checkout that is being bundled. */
-export const withConsole: Plugin = {
-  name: "console",
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /^\.\/files\.js$/ }, async ({ resolveDir }) => {
-      const root = resolve(resolveDir, "../..");
-      if (resolveDir !== join(root, "workers/console")) return null;
-      await buildConsole(root);
-      return { path: join(resolveDir, "files.js") };
-    }),
-};
+/**
+ * A plugin that builds a generated module of the checkout that is being bundled. The bundle gets the text of this
+ * build, because a concurrent build of earlier sources may overwrite the file.
+ * @param modulePath relative to the checkout. The module's importer is in the same folder.
+ */
+export const generating = (modulePath: string, generate: (root: string) => Promise<string>): Plugin => ({
+  name: modulePath,
+  setup(bundler) {
+    const name = basename(modulePath).replace(".", String.raw`\.`);
+    bundler.onResolve({ filter: new RegExp(String.raw`^\./${name}$`) }, async ({ resolveDir }) => {
+      const path = join(resolveDir, basename(modulePath));
+      const root = resolve(path, ...modulePath.split("/").map(() => ".."));
+      return path === join(root, modulePath) ? { path, pluginData: { [modulePath]: await generate(root) } } : null;
+    });
+    bundler.onLoad({ filter: new RegExp(`${name}$`) }, ({ pluginData }) => {
+      const contents = (pluginData as Readonly<Record<string, string>> | undefined)?.[modulePath];
+      return contents === undefined ? null : { contents };
+    });
+  },
+});
+
+/** @param onInputs gets the files from which the console was built. */
+export const consolePlugin = (onInputs: (files: readonly string[]) => void): Plugin =>
+  generating(consoleModule, async (root) => {
+    const { module, metafile } = await buildModule(root);
+    onInputs(Object.keys(metafile.inputs).map((path) => resolve(root, path)));
+    return module;
+  });
+
+export const withConsole: Plugin = consolePlugin(() => undefined);

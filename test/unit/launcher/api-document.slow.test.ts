@@ -1,5 +1,5 @@
 /** Each bundle of the Worker gets the OpenAPI document of its own sources. */
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -25,9 +25,13 @@ it("builds the document of a fresh checkout, and again only after a change", asy
   writeFileSync(route, readFileSync(route, "utf8").replace("getOpenApi", "changedId"));
   expect(await build()).toContain("changedId");
 
-  // Without its packages, the generator fails whenever it runs.
-  rmSync(join(root, "node_modules"));
+  // Keeping a new document would replace the file.
+  const keptFile = (): number => statSync(join(root, ".cache/builds/api-document")).ino;
+  const kept = keptFile();
+  rmSync(join(entry, "../document.js"));
   expect(await build()).toContain("changedId");
-  writeFileSync(route, "");
+  expect(keptFile()).toBe(kept);
+
+  rmSync(join(root, "node_modules"));
   await expect(build()).rejects.toThrow("Cannot find package");
 });
