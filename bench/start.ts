@@ -10,6 +10,7 @@ import type { Resources } from "../test/support/measuring/resources.ts";
 import { inTurns, type Turn } from "./comparison.ts";
 import { progress, runBenchmark, times, type Report, type Run } from "./run.ts";
 import { commandTable, type BuiltPackage } from "./start/command.ts";
+import { firstWriteTable } from "./start/first-write.ts";
 import { copies, prepareLoads, prepareRounds, type Sample } from "./start/isolates.ts";
 import { Installation, type Site } from "./start/processes.ts";
 import {
@@ -35,7 +36,7 @@ async function build(resources: Resources, name: string, checkout: string): Prom
   progress(`building ${name}`);
   const directory = resources.subdirectory(name);
   await buildPackageOf(checkout, directory);
-  return { name, directory };
+  return { name, directory, checkout };
 }
 
 async function buildLastRelease(resources: Resources): Promise<BuiltPackage> {
@@ -62,11 +63,16 @@ interface Contender extends Measured {
   readonly turn: Turn<void>;
 }
 
-async function measure(run: Run<"release">): Promise<Report> {
+async function measure(run: Run<"release" | "commands">): Promise<Report> {
   if (process.platform !== "linux") throw new CommandError("this benchmark needs Linux, for exact processor times");
   const { resources, rounds } = run;
   const own = await build(resources, "Synod", repository);
   const release = run.isSet("release") ? await buildLastRelease(resources) : null;
+
+  const packages = release === null ? [own] : [own, release];
+  progress("starting the commands");
+  const commands = { command: await commandTable(run, packages), "first-write": await firstWriteTable(run, packages) };
+  if (run.isSet("commands")) return { tables: commands };
 
   const site = await createSite(resources);
   const empty = new Installation(site, emptyWorker(resources.directory), "rest", copies);
@@ -111,7 +117,7 @@ async function measure(run: Run<"release">): Promise<Report> {
     isolates: loadsTable(current),
     "first-requests": firstRequestsTable(current),
     binding: bindingTable(boundLoadsMs, embedded),
-    command: await commandTable(run, release === null ? [own] : [own, release]),
+    ...commands,
   };
   if (release === null || earlier === null) return { tables };
 
@@ -134,7 +140,7 @@ await runBenchmark({
 The gateway, the nearest acceptors and the nearest replicas each have a process.
 The load is the time of a start above that of an empty Worker. First requests include a small relay between the processes.`,
   rounds: 5,
-  flags: { release: "also measure the last release, and compare with it" },
-  switches: ["release"],
+  flags: { release: "also measure the last release, and compare with it", commands: "measure only the commands" },
+  switches: ["release", "commands"],
   measure,
 });

@@ -13,6 +13,8 @@ export interface BuiltPackage {
   /** The name in the tables. */
   readonly name: string;
   readonly directory: string;
+  /** The sources from which it was built. */
+  readonly checkout: string;
 }
 
 export async function commandTable({ resources, rounds }: Run, packages: readonly BuiltPackage[]): Promise<Table> {
