@@ -63,5 +63,7 @@ it("[S11] /status warns while targets that hang make checks late", async () =>
     for (const id of crowd) stage.set(id, "hangs");
     await Promise.all(crowd.map(async (id) => register(stage, id, 3)));
     await stage.during(20_000, "S11", "a target that answers passes", allAre(["web"], "passing"));
-    expect(await stage.send("GET", "/status")).toMatch(/health checks in \w+ run up to \d+ s late: 20 of 21 targets/);
+    const status = await stage.send("GET", "/status");
+    expect(status).toMatch(/health checks in \w+ run up to \d+ s late: 20 of 21 targets/);
+    expect(status).toMatch(/6 divided by their response time.*`synod check`.*shorter timeouts/);
   }));

@@ -55,6 +55,20 @@ it("[S11] a run is not cancelled while no other check waits", () => {
   expect(shell.runs).toEqual(runs);
 });
 
+it("[S11] 1,200 targets that answer in 200 ms take 40 s, although none is slow", () => {
+  const shell = due(many(1_200, passing), 10_000);
+  const beganAt = shell.now;
+  const unchecked = new Set(many(1_200, passing).map(({ instance }) => instance));
+  while (unchecked.size > 0 && shell.runs.length > 0) {
+    for (const { entry } of shell.runs) unchecked.delete(entry.ref.instance);
+    shell.now += 200;
+    shell.answer(passing);
+  }
+  expect(shell.now - beganAt).toBe(40_000);
+  expect(shell.plan.status(shell.now)).toMatchObject({ slow: 0 });
+  expect(shell.plan.status(shell.now)?.lateMs).toBeGreaterThan(5_000);
+});
+
 it("makes no more requests than one alarm may, and continues with an immediate alarm", () => {
   const shell = due(many(120, passing), 50);
   const rounds: number[] = [];
