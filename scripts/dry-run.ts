@@ -2,14 +2,15 @@
  * Builds the deployment, and the example of a user's Worker, like `wrangler deploy`, without uploading them. Warnings
  * count as failures, because wrangler only warns about a misspelt binding and then deploys without it.
  * Each build gets its root token by the steps of the manual's page on deploying. Arguments name other folders to build
- * instead. Their bundles have no limit of size.
+ * instead. Their bundles have no limit of size, and need not qualify for startup snapshots.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, parse } from "node:path";
 import { fileURLToPath } from "node:url";
+import { snapshotFault } from "./package/startup-snapshot.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -59,6 +60,26 @@ function checkSize(output: string, maxKB: number): void {
   process.exitCode = 1;
 }
 
+/** A start from a snapshot takes a fifth of the time of a load. */
+function checkSnapshot(folder: string, output: string): void {
+  const configName = readdirSync(folder).find((name) => /^wrangler\.(toml|jsonc)$/.test(name)) ?? "";
+  const config = readFileSync(join(folder, configName), "utf8");
+  // Each setting has a line of its own, and these values are JSON in both formats.
+  const setting = (name: string): unknown =>
+    JSON.parse(new RegExp(`^ *"?${name}"? ?[=:] (.*?),?$`, "m").exec(config)?.[1] ?? "");
+  const fault = snapshotFault({
+    bundle: join(output, `${parse(setting("main") as string).name}.js`),
+    date: setting("compatibility_date") as string,
+    flags: setting("compatibility_flags") as readonly string[],
+  });
+
+  if (fault === null) return void process.stdout.write("The Worker starts from a startup snapshot.\n");
+  process.stderr.write(
+    `${fault}The Worker does not qualify for startup snapshots. Move that work from the top level to its first use.\n`,
+  );
+  process.exitCode = 1;
+}
+
 function build(folder: string, maxKB: number, flags: readonly string[] = []): void {
   const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));
   try {
@@ -89,6 +110,7 @@ function build(folder: string, maxKB: number, flags: readonly string[] = []): vo
       assert.match(text, /env\.SYNOD_TOKEN /, "the deployment has no root token");
       assert.ok(!text.includes(token), "wrangler has printed the root token");
       checkSize(output, maxKB);
+      if (given.length === 0) checkSnapshot(folder, output);
     }
   } finally {
     rmSync(output, { recursive: true, force: true });

@@ -10,7 +10,10 @@ const node = (file: string): string => plainNode(`--import ./test/support/runtim
 
 runMenu("suite", {
   package: { summary: "the tarball, with publint and attw", command: node("scripts/check-package.ts") },
-  "dry-run": { summary: "the deployment's build with wrangler, and its size", command: node("scripts/dry-run.ts") },
+  "dry-run": {
+    summary: "the deployment's build with wrangler, its size, and its startup snapshot",
+    command: node("scripts/dry-run.ts"),
+  },
   installed: {
     summary: "the installed package: each verb and each example",
     command: node("test/package/installed/main.ts"),

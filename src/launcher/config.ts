@@ -1,6 +1,8 @@
 /**
  * Builds workerd's configuration (Cap'n Proto text) for one process: the Worker, its Durable Objects, its sockets, and
  * the other regions as external services. Pure.
+ *
+ * Startup snapshots stay off. workerd takes a new one in each process, which costs more than the Worker's only load.
  */
 import { rootCertificates } from "node:tls";
 import { peerBinding } from "./regions.ts";
