@@ -1,9 +1,13 @@
 /**
  * The part of this repository's lockfile that a new project needs. With it, the project gets the packages that Synod
- * is tested with, and npm resolves no versions.
+ * is tested with.
+ *
+ * The project has none of the repository's overrides, so their versions would contradict the packages that need them.
+ * They are left out, and npm adds the exact versions that those packages name.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
 
 type Needs = Readonly<Record<string, string>>;
 
@@ -23,6 +27,7 @@ export function lockfileOf(project: Locked): object {
 
   /** Finds a package as Node does: in the nearest `node_modules`. */
   const keep = (name: string, from: string): void => {
+    if (name in manifest.overrides) return;
     const path = `${from}${from === "" ? "" : "/"}node_modules/${name}`;
     const found = all[path];
     if (found === undefined && from !== "") keep(name, from.slice(0, Math.max(0, from.lastIndexOf("/node_modules/"))));

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
 import { templates } from "../../../scripts/package/templates.ts";
@@ -42,7 +42,7 @@ it("writes a project that depends on a copy of the package, and on pinned tools"
   const { dependencies, devDependencies } = JSON.parse(read("package.json")) as Record<string, object>;
   expect(dependencies).toEqual({ hono: manifest.devDependencies.hono, synod: `file:${tarballPath}` });
   expect(manifest.devDependencies).toMatchObject({ ...devDependencies });
-  expect(read("package-lock.json")).toContain('"node_modules/workerd"');
+  expect(read("package-lock.json")).toContain('"node_modules/miniflare"');
   expect(read("package-lock.json")).not.toContain('"node_modules/knip"');
   expect(read("wrangler.jsonc")).toContain('"name": "shop"');
   expect(read("wrangler.jsonc")).not.toContain("SYNOD_OPEN");
@@ -59,6 +59,24 @@ it.each(["app", "standalone"] as const)("the %s requires Node as Synod does, and
   expect(JSON.parse(String(written["package.json"]))).toMatchObject({ engines: manifest.engines });
   expect(written["package-lock.json"]).not.toMatch(/"(node_modules\/node|resolved)":/);
   expect(Object.keys(written)).not.toContain(".npmrc");
+});
+
+it.each(["app", "standalone"] as const)("the lockfile of the %s contradicts no pinned version", (template) => {
+  const written = templates()[template];
+  expect(JSON.parse(written["package.json"] ?? "")).not.toHaveProperty("overrides");
+  const { packages } = JSON.parse(written["package-lock.json"] ?? "") as {
+    readonly packages: Record<string, { readonly version?: string; readonly dependencies?: Record<string, string> }>;
+  };
+  /** The version in the nearest `node_modules`. */
+  const versionAt = (path: string, name: string): string | undefined =>
+    packages[join(path, "node_modules", name)]?.version ?? (path === "." ? undefined : versionAt(dirname(path), name));
+  const pins = Object.entries(packages).flatMap(([path, { dependencies = {} }]) =>
+    Object.entries(dependencies)
+      .filter(([, pinned]) => /^\d+\.\d+\.\d+$/.test(pinned))
+      .map(([name, pinned]) => ({ path, name, pinned, locked: versionAt(path, name) ?? pinned })),
+  );
+  expect(pins.map(({ name }) => name)).toContain("workerd");
+  expect(pins.filter(({ pinned, locked }) => pinned !== locked)).toEqual([]);
 });
 
 it.each(["app", "standalone"] as const)("the %s has a package name that does not hide the library", (template) => {
