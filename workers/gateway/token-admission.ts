@@ -24,9 +24,10 @@ import { Problem, problemOf } from "../http/responses/problems.ts";
 import { initializesNothing, isGlobal, isOperatorPath, namespaceOf, partsOf } from "../http/routing/paths.ts";
 import { checksDeletionOnArrival, refuseDeleted } from "../features/namespaces/deleted.ts";
 import { namespaceExists } from "../features/tokens/namespaces.ts";
-import { firstCopyMs } from "../features/tokens/checking.ts";
+import { firstCopyMsOf } from "../features/tokens/checking.ts";
 import { findPrincipal } from "../features/tokens/lookup.ts";
 import { onlyReads } from "./only-reads.ts";
+import { askOneReplica } from "../replica-client/stages.ts";
 import { avoidLateRegions } from "../replica-client/suspects.ts";
 import { systemContext } from "../replica-client/system.ts";
 import { startDuringTokenLookup } from "../replica-client/waking.ts";
@@ -77,11 +78,14 @@ export function admitToken(
   if (!(found instanceof Promise)) return admit(rootContext, request, found);
 
   // The namespace's Durable Objects start during the token's lookup, so the request does not wait twice (L37).
-  startDuringTokenLookup(rootContext, { url: request.url, onlyReads: onlyReads(request) }, { found, firstCopyMs });
+  // The barrier of a read runs meanwhile too (R20).
+  const unrouted = { url: request.url, onlyReads: onlyReads(request), hasKey: request.headers.has("idempotency-key") };
+  const lookup = { found, firstCopyMs: firstCopyMsOf(rootContext) };
+  const prepared = startDuringTokenLookup(askOneReplica, rootContext, unrouted, lookup);
   return found.then((principal) => {
     // A region that was late for the lookup is probably late for the request too, so the request asks it last (L38).
     avoidLateRegions(rootContext, systemContext(rootContext));
-    return admit(rootContext, request, principal);
+    return admit(prepared, request, principal);
   }, refuseOrFallBack);
 }
 

@@ -73,6 +73,17 @@ function wayFrom(visitor: Point, region: string, middle: Point): number {
   return goesAround ? angle(visitor, singapore) + angle(singapore, middle) : angle(visitor, middle);
 }
 
+/** A round trip takes about 1 ms for each 75 km, and one radian on the globe is 6,371 km. */
+const roundTripMsPerRadian = 85;
+
+/** The round trip from the caller to the nearest configured region, by their distance. 0 if the caller's place is unknown. */
+export function estimatedRoundTripMs({ regions, origin }: Pick<RequestContext, "regions" | "origin">): number {
+  const [nearest = ""] = regions;
+  const [visitor, middle] = [originOf(origin?.()), middles[nearest]];
+  if (visitor === null || middle === undefined) return 0;
+  return Math.round(roundTripMsPerRadian * wayFrom(visitor, nearest, middle));
+}
+
 /** Sorts regions by their distance from `home`, or else from the request's origin. Without either, the order stays. */
 export function nearestFirst<Region extends string>(
   regions: readonly Region[],

@@ -1,7 +1,7 @@
 /**
  * Readers: holds each read until the store is fresh enough, and then serves or refuses it. A read waits for a barrier,
  * which asks a majority of acceptors for the last slot in which they voted. The barrier is met once the store has
- * applied that slot. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19 and F6.
+ * applied that slot. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19, R20 and F6.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -20,6 +20,7 @@ import type { Failure, ReadRequest } from "../messages.ts";
 import { maxAgeOf } from "./max-age.ts";
 import { withoutMovedKeys } from "./moved-keys.ts";
 import { answer, answerIfSmall } from "./query.ts";
+import { readIndexOf } from "../read-index.ts";
 import type { Step } from "../step.ts";
 
 export interface ClientReader extends TimedReader {
@@ -104,9 +105,19 @@ export class Readers {
     }
 
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
+    if (!mayBeElsewhere && this.#hasHadBarrier(step.now, request)) return this.#serveAfterBarrier(step, reader);
     if (!mayBeElsewhere && this.#followRunningBarrier(step, reader)) return;
     this.#pacing.requestArrived(step);
     this.#barriers.join(reader);
+  }
+
+  /**
+   * R20: true if this replica has run the read's barrier already, while the gateway checked the API token. The replica
+   * may have restarted since, with other rows. It has then no age until it has completed a later barrier.
+   */
+  #hasHadBarrier(now: Instant, request: ReadRequest | OverQuota): boolean {
+    const readIndex = request.type === "read" ? readIndexOf(request) : undefined;
+    return readIndex !== undefined && readIndex <= this.#store.appliedSlot && this.#applier.ageAt(now) !== null;
   }
 
   /**

@@ -11,7 +11,8 @@ import type { GatewayNode } from "../nodes/gateway-node.ts";
 import { Deployment, type Layout } from "./deployment.ts";
 
 export const home = "enam";
-const confirmMs = 20;
+/** The mean time until a write is durable, in ms. */
+export const usualCommitMs = 20;
 /** After this time, the last alarm that follows a use has rung. */
 const restMs = 400_000;
 
@@ -31,6 +32,14 @@ export const calls = {
   put: { method: "PUT", path: "/kv/k", body: "v" },
 } as const satisfies Record<string, Call>;
 
+/** A `get` as the library sends it. */
+export const libraryGet: Call = {
+  method: "POST",
+  path: "/batch",
+  body: '{"operations":[{"get":{"key":"k"}}]}',
+  headers: { "content-type": "application/json" },
+};
+
 /** The body of a registration that needs no renewal. */
 export const readyInstance = {
   address: "127.0.0.1",
@@ -48,8 +57,8 @@ export class QuietApp extends Deployment {
   readonly #home: string;
   token = { id: "", secret: "" };
 
-  private constructor(seed: number, layout: Layout) {
-    super(layout, seed, confirmMs);
+  private constructor(seed: number, layout: Layout, commitMs: number) {
+    super(layout, seed, commitMs);
     const { regions } = this.cluster;
     this.#home = regions.includes(home) ? home : (regions[0] ?? home);
     const swarm = { ...this.cluster.swarm, namespace: systemNamespace };
@@ -58,8 +67,8 @@ export class QuietApp extends Deployment {
   }
 
   /** The namespace has a key and a service, the token has been used, and all objects are awake. */
-  static async deployed(seed = 1, layout: Layout = "atlantic"): Promise<QuietApp> {
-    const app = new QuietApp(seed, layout);
+  static async deployed(seed = 1, layout: Layout = "atlantic", commitMs = usualCommitMs): Promise<QuietApp> {
+    const app = new QuietApp(seed, layout, commitMs);
     const rules = ["keys", "decisions", "services", "locks"].map((on) => ({
       ns: "default",
       on,

@@ -21,16 +21,18 @@ import { within, type RequestContext } from "../../context.ts";
 import { SharedWork } from "../../http/permissions/shared-work.ts";
 import { tokenMemoryOf } from "../../http/permissions/token-memory.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
+import { estimatedRoundTripMs } from "../../replica-client/regions.ts";
 import { digestOf, readCredential, storeLastUse, type StoredSecret } from "./credentials.ts";
 import { admitLogin, countFailedLogin } from "./failed-logins.ts";
 import { emptyRevision, searchMissingSystem } from "./missing-system.ts";
 
 /**
  * If a replica is silent for this long, the read of a token is also sent to the next replica (a hedged request). The
- * whole request waits for that read, and a second read is harmless. So this is only as long as a nearby replica needs
- * to send a sign of life (L38).
+ * whole request waits for that read, and a second read is harmless. So this is only as long as a replica needs
+ * to send a sign of life, plus the round trip to the nearest region (L38).
  */
-export const firstCopyMs = limits.gateway.signGapMs + limits.log.silenceMarginMs;
+export const firstCopyMsOf = (context: RequestContext): number =>
+  limits.gateway.signGapMs + limits.log.silenceMarginMs + estimatedRoundTripMs(context);
 
 /** The three ways to read a token. */
 const consistencies = {
@@ -67,6 +69,7 @@ export async function awaitCheck(
 
   const digest = credential?.digest ?? (await digestOf(secret));
   const tokenId = credential?.token.id ?? formOf(secret).id;
+  const firstCopyMs = firstCopyMsOf(context);
   const readSecret: ReadSecret = async (how) =>
     readCredential({ ...context, firstCopyMs }, digest, tokenId, consistencies[how]);
 

@@ -104,8 +104,8 @@ export class AnswerWait {
 
   // --- what happens during the wait ---
 
-  /** The encoded request has turned out to be large. */
-  markLarge(): void {
+  /** The answer will not take the usual time: the encoded request is large, or the read needs no barrier. */
+  markUnusual(): void {
     this.#expectation = { type: "signs-only" };
   }
 

@@ -5,6 +5,7 @@ import { acceptorStorage } from "./paxos/storage.ts";
 import { clockSleep } from "./clock-sleep.ts";
 import { clocks } from "./replica/clocks.ts";
 import { cold } from "./gateway/cold.ts";
+import { earlyBarrier } from "./gateway/early-barrier.ts";
 import { comparison } from "./replica/comparison.ts";
 import { keyTtl } from "./key-ttl.ts";
 import { decisionGroups } from "./paxos/groups.ts";
@@ -92,6 +93,7 @@ export const catalogue: readonly Twin[] = [
   ...keptKeys,
   ...grayFailures,
   ...cold,
+  ...earlyBarrier,
   ...wrongList,
   ...decisionGroups,
   ...acceptorStorage,

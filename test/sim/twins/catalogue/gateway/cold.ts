@@ -62,7 +62,7 @@ export const cold: readonly Twin[] = [
     rule: "L37",
     wrong: "A stranger creates objects with made-up names.",
     file: "workers/replica-client/waking.ts",
-    find: "context.namespace !== defaultNamespace ||",
+    find: "!isKnownNamespace(context) ||",
     replace: "",
     check,
     expected: /\[L37\] objects that a stranger has woken/,
