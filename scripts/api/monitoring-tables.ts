@@ -38,12 +38,15 @@ function alertRow(rule: string): readonly string[] {
     find(/^ +for: (\w+)$/m)
       ?.replace(/m$/, " min")
       .replace(/h$/, " h") ?? "at once",
-    summary.replaceAll(/\{\{ \$labels\.(\w+) \}\}/g, (_, label: string) => label.toUpperCase()),
+    // A summary's further sentences give advice, which the last column has too.
+    summary
+      .replace(/(?<=\.) .*/, "")
+      .replaceAll(/\{\{ \$labels\.(\w+) \}\}/g, (_, label: string) => label.toUpperCase()),
     find(/^ +# Remedy: (.*)$/m) ?? "",
   ];
 }
 
 export function alertsTable(): Table {
   const rules = readFileSync(new URL("../../monitoring/alerts.yml", import.meta.url), "utf8").split("- alert: ");
-  return [["Alert", "Fires after", "Message", "What to do"], ...rules.slice(1).map(alertRow)];
+  return [["Alert", "Fires after", "Cause", "What to do"], ...rules.slice(1).map(alertRow)];
 }

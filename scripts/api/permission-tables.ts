@@ -47,6 +47,7 @@ const targets: Readonly<Record<Need["scope"], readonly Target[]>> = {
   ],
   query: [
     dnsName,
+    [/ \/metrics$/, "on that name"],
     [/^keys/, "on every key that the query can select, including keys that do not exist yet"],
     [/^decisions/, "on the whole `prefix` in the query, or on all decisions if the query has no prefix"],
     [/^limits/, "on the whole `prefix` in the query, or on all rate limits if the query has no prefix"],

@@ -34,7 +34,7 @@ it.skipIf(lacksPrometheus)("the cases of the alerts pass", async () => {
   });
 });
 
-describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status and one queue", () => {
+describe.skipIf(lacksPrometheus)("Prometheus, with an API token that may read only one queue", () => {
   const directory = mkdtempSync(join(tmpdir(), "synod-prometheus-"));
   let cluster: Cluster;
   let prometheus: Daemon;
@@ -46,11 +46,14 @@ describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status a
     const url = cluster.regions[0]?.url ?? "";
     shop = new Client(url, "shop");
     for (const queue of ["mail", "payroll"]) await shop.ask("POST", `/queues/${queue}/jobs`, { data: 1 });
+    await shop.ask("POST", "/elections/primary", { value: "v", ttl: 3600 });
     await shop.ask("PUT", "/backup/last", { time: Date.now(), revision: 2 });
     await shop.ask("PUT", "/quota", { bytes: 1e9, decisions: true });
     const rules = [
       { ns: "shop", on: "store", may: ["read"] },
       { ns: "shop", on: "jobs", name: "mail", may: ["read"] },
+      { ns: "shop", on: "locks", may: ["read"] },
+      { ns: "shop", on: "services", may: ["read"] },
     ];
     const { secret } = JSON.parse(await shop.ask("POST", "/tokens", { name: "prometheus", rules })) as {
       secret: string;
@@ -59,6 +62,7 @@ describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status a
     const job = {
       job_name: "synod",
       metrics_path: "/ns/shop/metrics",
+      params: { election: ["primary", 'a "b" & c'], service: ["web"] },
       authorization: { credentials_file: "token" },
       static_configs: [{ targets: [new URL(url).host] }],
     };
@@ -101,6 +105,10 @@ describe.skipIf(lacksPrometheus)("Prometheus, with an API token for the status a
     await expect
       .poll(() => query("synod_replica_applied_slots_total > 0 and on () synod_queue_oldest_ready_age_seconds > 0"))
       .toHaveLength(3);
+  });
+
+  it("gets the elections of its `params`", async () => {
+    await expect.poll(() => by("election", "synod_election_candidates")).toEqual(['a "b" & c 0', "primary 1"]);
   });
 
   it("finds no fault in the text format, and gets OpenMetrics if it asks", async () => {

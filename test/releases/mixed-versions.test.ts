@@ -48,6 +48,7 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
       expect(await lastingProblems(synod)).toEqual([]);
 
       expect(await readsAfterMove(synod)).toEqual({ key: 410, wider: ["c"], watch: 410 });
+      await expectNamedGauges(synod);
 
       for (const [part, requests] of Object.entries({ ...newerRequests, ...newerValues })) {
         const answers = [...(await answersTo(synod, requests)).values()];
@@ -86,6 +87,20 @@ async function withMixed(gateway: string, objects: string, check: (synod: Mixed)
   } finally {
     await synod.stop();
   }
+}
+
+/** G65, G73: the older gateway has none of these series. */
+async function expectNamedGauges(synod: Mixed): Promise<void> {
+  const answers = await answersTo(synod, async (client) => {
+    await client.send("lead", "POST /elections/a", { value: "v", ttl: 600 });
+    await client.send("register", "PUT /services/a/a-1", { address: "127.0.0.1", port: 8080, ttl: 600 });
+    await client.settle();
+    await client.send("scrape", "GET /metrics?election=a&election=b&service=a&service=b");
+  });
+  const text = answers.get("scrape")?.body as string;
+  const expected = { replica_stalled: "000", names_up: "1", election_candidates: "10", service_healthy: "10" };
+  for (const [name, values] of Object.entries(expected))
+    expect(text.match(new RegExp(`(?<=^synod_${name}\\S* )\\d`, "gm"))?.join(""), name).toBe(values);
 }
 
 /** O11: a replica marks the result, and the gateway refuses it. */

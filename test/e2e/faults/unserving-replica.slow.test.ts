@@ -78,6 +78,9 @@ it("[G65] an idle replica that reaches no majority is shown until its links retu
   await expect
     .poll(async () => (await synod.status()).warningDetails)
     .toMatchObject([{ kind: "stalled-replica", region: "weur" }]);
+  const stalledInMetrics = async () =>
+    (await (await fetch(`${url}/metrics`)).text()).match(/(?<=^synod_replica_stalled\S*region=")\w+(?="\} 1$)/gm);
+  await expect.poll(stalledInMetrics).toEqual(["weur"]);
   const { findings } = await doctor.report(["--url", url]);
   expect([findings["regions"]?.result, findings["regions"]?.detail]).toEqual([
     "failed",
@@ -86,4 +89,5 @@ it("[G65] an idle replica that reaches no majority is shown until its links retu
 
   cluster.heal();
   await expect.poll(async () => (await synod.status()).warnings).toEqual([]);
+  await expect.poll(stalledInMetrics).toBeNull();
 });

@@ -116,7 +116,7 @@ describe("with three acceptors and three replicas", () => {
 
 it("a scrape initializes no namespace, writes no row, and makes three calls for all queues", async () => {
   const unused = await synod.count(async () => new Client(synod.url, "unused").ask("GET", "/metrics"));
-  expect([requestsIn(unused), rowsWrittenIn(unused)]).toEqual([24, 0]);
+  expect([requestsIn(unused), rowsWrittenIn(unused)]).toEqual([33, 0]);
   expect(await new Client(synod.url, "unused").ask("GET", "/metrics")).toContain(
     'synod_initialized{namespace="unused"} 0',
   );
@@ -125,7 +125,9 @@ it("a scrape initializes no namespace, writes no row, and makes three calls for 
   // J81: a moment after several adds, a follower asks the acceptors whether it has missed one.
   await expect.poll(async () => (await synod.reading()).timers).toBe(0);
   const counts = await synod.count(async () => client.ask("GET", "/metrics"), "scraped");
-  expect([withoutGossip(counts), rowsWrittenIn(counts)]).toEqual([26, 0]);
+  expect(rowsWrittenIn(counts)).toBe(0);
+  // G65: each replica asks the three acceptors, unless it has passed that test in the last 10 s.
+  expect(withoutGossip(counts)).toBeOneOf([26, 29, 32, 35]);
 });
 
 it("[Z33] a warm scrape by root with 500 API tokens reads at most 100 rows", { timeout: 900_000 }, async () => {

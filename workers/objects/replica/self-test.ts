@@ -1,5 +1,5 @@
 /**
- * A replica's test of itself for `/status` (SPEC G65): do its timers run, and do its calls reach a majority of the
+ * A replica's test of itself for `/status` and `/metrics` (SPEC G65): do its timers run, and do its calls reach a majority of the
  * acceptors? It writes no row, so an idle namespace stays idle. A failure is only a suspicion, which the gateway confirms
  * with a read.
  */

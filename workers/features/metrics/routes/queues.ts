@@ -5,11 +5,9 @@ import { limits } from "../../../../src/support/limits.ts";
 import type { QueueView } from "../../../../src/store/jobs/queues/next-start.ts";
 import type { RequestContext } from "../../../context.ts";
 import { may } from "../../../http/permissions/permit.ts";
-import { Problem } from "../../../http/responses/problems.ts";
 import { listQueues, oldestReadyTimes } from "../../jobs/queues.ts";
 import type { StatusJson } from "../../status/routes/schema.ts";
-import { mostAdvanced } from "../../status/routes/summary.ts";
-import { regionsOf } from "../../../replica-client/current-regions.ts";
+import { readAtNewest } from "./newest-replica.ts";
 
 export interface ScrapedQueues {
   readonly queues: readonly QueueView[];
@@ -21,26 +19,9 @@ export interface ScrapedQueues {
 
 const none: ScrapedQueues = { queues: [], readyTimes: new Map(), truncated: false };
 
-/**
- * Asks the most advanced replica, not the nearest one, so that all gateways report the same.
- * @returns the queues that the API token may read. Null if no replica answers in time.
- */
-export async function scrapeQueues(context: RequestContext, { replicas }: StatusJson): Promise<ScrapedQueues | null> {
-  if (!may(context, somewhere("jobs:read"))) return none;
-  const newest = mostAdvanced(replicas);
-  if (newest === undefined) return null;
-  if (newest.applied === 0) return none;
-  const only = regionsOf(context).filter((region) => region === newest.region);
-  const late = Promise.withResolvers<null>();
-  const cancel = context.after(limits.requests.metricsQueuesMs, () => late.resolve(null));
-  try {
-    return await Promise.race([readQueues({ ...context, replicas: only }), late.promise]);
-  } catch (error) {
-    if (error instanceof Problem) return null;
-    throw error;
-  } finally {
-    cancel();
-  }
+/** @returns the queues that the API token may read. Null if no replica answers in time. */
+export async function scrapeQueues(context: RequestContext, status: StatusJson): Promise<ScrapedQueues | null> {
+  return may(context, somewhere("jobs:read")) ? readAtNewest(context, status, none, readQueues) : none;
 }
 
 async function readQueues(context: RequestContext): Promise<ScrapedQueues> {

@@ -56,6 +56,7 @@ const status: StatusJson = {
       lag: 2,
       leading: true,
       halted: "newer",
+      stalled: "no answer",
       disputed: { slot: 1, regions: [] },
     },
     silent("weur"),
@@ -123,6 +124,8 @@ replica_leading{region="wnam"} 1
 replica_leading{region="enam"} 0
 replica_halted{region="wnam"} 0
 replica_halted{region="enam"} 1
+replica_stalled{region="wnam"} 0
+replica_stalled{region="enam"} 1
 replica_reloading{region="wnam"} 0
 replica_reloading{region="enam"} 0
 replica_disputed{region="wnam"} 0
