@@ -8,6 +8,7 @@ import { CommandError, UsageError } from "../../program/errors.ts";
 import { readNumber } from "../flags.ts";
 import { log } from "../../program/output.ts";
 import { defaultGraceMs, exitCodeOf, runChild } from "../../program/processes/child.ts";
+import { startWatchdog } from "../../program/processes/watchdog.ts";
 import { onEndingSignals } from "../../program/signals.ts";
 import { withVariableHint } from "../../program/token-advice.ts";
 import { clientOf, connectionFlags, environmentOf, explained } from "../verbs/client.ts";
@@ -15,6 +16,8 @@ import { clientOf, connectionFlags, environmentOf, explained } from "../verbs/cl
 const defaultTtl = 15;
 const notAcquiredCode = 124;
 const lostCode = 125;
+/** A request that takes longer than this probably waits for another holder. A free lock is usually granted sooner. */
+const queuedAfterMs = 300;
 
 export const holdingFlags = {
   ttl: { value: "SECONDS", about: `until it ends if this machine fails (${defaultTtl})` },
@@ -38,6 +41,8 @@ export interface HeldEntry {
 
 export interface Holding<Kind extends HeldEntry> {
   readonly acquire: (synod: Synod, options: { readonly ttl: number; readonly signal: AbortSignal }) => Promise<Kind>;
+  /** Whether `acquire` waits while another client is the holder. */
+  readonly mayWait?: boolean;
   /** The environment variables that are added for the command. */
   readonly variables: (held: Kind, env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv;
 }
@@ -45,7 +50,7 @@ export interface Holding<Kind extends HeldEntry> {
 /** @returns the exit code. */
 export async function runHolding<Kind extends HeldEntry>(
   { values, program }: Invocation<keyof typeof holdingFlags>,
-  { acquire, variables }: Holding<Kind>,
+  { acquire, mayWait = false, variables }: Holding<Kind>,
 ): Promise<number> {
   const ttl = readNumber("--ttl", values.ttl) ?? defaultTtl;
   const leftoverGraceMs = 1000 * (readNumber("--grace", values.grace) ?? defaultGraceMs / 1000);
@@ -57,6 +62,8 @@ export async function runHolding<Kind extends HeldEntry>(
   const reportLoss = (): void => {
     if (held !== undefined) log(`synod: ${withVariableHint((held.signal.reason as Error).message)}`);
   };
+  // The watchdog would otherwise start while the lock is held, which delays all who wait behind this process.
+  const earlyStart = mayWait ? setTimeout(startWatchdog, queuedAfterMs) : undefined;
   try {
     const acquired = await explained(async () => acquire(clientOf(values), { ttl, signal: waiting.signal }));
     held = acquired;
@@ -88,6 +95,7 @@ export async function runHolding<Kind extends HeldEntry>(
     log(`synod: ${message}`);
     return SynodError.is(cause, "lock-held") || SynodError.is(cause, "not-elected") ? notAcquiredCode : lostCode;
   } finally {
+    clearTimeout(earlyStart);
     const wasHeld = held?.signal.aborted === false;
     held?.signal.removeEventListener("abort", reportLoss);
     // The release fails if another client has removed the lock by force. This may be the first sign of that loss.

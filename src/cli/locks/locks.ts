@@ -28,6 +28,7 @@ export const lock = command({
     const wait = readNumber("--wait", values.wait);
     return runHolding(invocation, {
       acquire: async (synod, options) => synod.lock(name, { ...options, wait, owner: values.owner }),
+      mayWait: (wait ?? 0) > 0,
       variables: ({ token }, env) => fenceVariables("SYNOD_LOCK", fenceOf(name, token), env),
     });
   },
@@ -54,6 +55,7 @@ export const elect = command({
     const wait = readNumber("--wait", values.wait);
     return runHolding(invocation, {
       acquire: async (synod, options) => synod.stand(name, { ...options, wait, value, owner: values.owner }),
+      mayWait: wait !== 0,
       variables: ({ token }, env) => fenceVariables("SYNOD_ELECTION", fenceOf(name, token), env),
     });
   },

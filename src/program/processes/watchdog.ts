@@ -43,8 +43,14 @@ export function enableWatchdog(file: string): void {
   if (process.platform !== "win32") entryFile = file;
 }
 
+/** Starts the watchdog unless it runs. Its start takes a tenth of a second, so a caller may use idle time for it. */
+export function startWatchdog(): void {
+  if (entryFile !== undefined) input ??= start(entryFile);
+}
+
 export function supervise(supervised: Supervised): void {
   marks.add(supervised.root.mark);
+  startWatchdog();
   send(supervised);
 }
 
@@ -54,7 +60,6 @@ export function stopSupervising(mark: string): void {
 }
 
 function send(message: Message): void {
-  if (entryFile !== undefined) input ??= start(entryFile);
   input?.write(`${JSON.stringify(message)}\n`);
 }
 
@@ -64,9 +69,15 @@ function start(file: string): Socket | undefined {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
   });
-  const warn = (): void => log("synod: the watchdog has ended: if synod is killed now, its command runs on");
-  child.on("error", warn).on("exit", warn).unref();
-  process.once("exit", () => marks.size === 0 && child.kill("SIGKILL"));
+  const killIfIdle = (): unknown => marks.size === 0 && child.kill("SIGKILL");
+  const onEnd = (): void => {
+    process.off("exit", killIfIdle);
+    if (marks.size > 0) log("synod: the watchdog has ended: if synod is killed now, its command runs on");
+    // No program has lost its watchdog, and the next one gets a new one.
+    else input = undefined;
+  };
+  child.on("error", onEnd).on("exit", onEnd).unref();
+  process.once("exit", killIfIdle);
   // There is no pipe if this process has too many open files.
   const pipe = child.stdin as Socket | undefined;
   // Under Bun, the pipe has no `unref`, and does not keep the process alive.
@@ -79,11 +90,6 @@ export async function runWatchdog(): Promise<void> {
   // Ignore ending signals: a service manager signals every process, but `synod` runs on until its programs have ended.
   for (const name of endingSignals) process.on(name, () => undefined);
   const trees = new Map<string, Supervised>();
-  const lines = createInterface({ input: process.stdin }).on("line", (line) => {
-    const message = JSON.parse(line) as Message;
-    if ("ended" in message) trees.delete(message.ended);
-    else trees.set(message.root.mark, message);
-  });
   const killOverdue = (): void => {
     for (const { root, killAt = Infinity } of trees.values()) {
       if (sharedClockMs() < killAt) continue;
@@ -91,8 +97,15 @@ export async function runWatchdog(): Promise<void> {
       void new ProcessTree(root).end(0);
     }
   };
-  // `setImmediate` lets pending messages be read first. After a pause of this process they may extend a deadline.
-  const timer = setInterval(() => setImmediate(killOverdue), checkMs);
+  // The timer begins with the first program, because a candidate of an election may wait for months.
+  let timer: NodeJS.Timeout | undefined;
+  const lines = createInterface({ input: process.stdin }).on("line", (line) => {
+    const message = JSON.parse(line) as Message;
+    if ("ended" in message) trees.delete(message.ended);
+    else trees.set(message.root.mark, message);
+    // `setImmediate` lets pending messages be read first. After a pause of this process they may extend a deadline.
+    timer ??= setInterval(() => setImmediate(killOverdue), checkMs);
+  });
   await once(lines, "close");
   await Promise.all([...trees.values()].map(async ({ root, graceMs }) => new ProcessTree(root).end(graceMs)));
   clearInterval(timer);

@@ -2,6 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { runningProcesses, unlessFailed } from "../../../src/program/processes/table.ts";
 import { isRunning } from "../../support/running.ts";
 import { commandFixture } from "./fixture.ts";
 
@@ -81,6 +82,27 @@ describe("synod lock", () => {
     await expect.poll(() => relay.requests.length).toBeGreaterThan(0);
     waiter.child.kill("SIGQUIT");
     expect(await waiter.ended).toEqual({ code: 131, stdout: "", stderr: "" });
+  });
+
+  it.each(["keeps", "replaces"])("starts its watchdog while it waits, and %s it for the command", async (what) => {
+    const held = await client().lock(what, { ttl: 600 });
+    const waiter = start(["lock", what, "--wait", "600", "--", ...shell("echo $$; exec sleep 1000")]);
+    const children = (): number[] =>
+      (runningProcesses() ?? []).filter(({ parent }) => parent === waiter.child.pid).map(({ pid }) => pid);
+    await expect.poll(children).toHaveLength(1);
+    const [watchdog] = children() as [number];
+    if (what === "replaces") {
+      process.kill(watchdog, "SIGKILL");
+      // This fails only when `synod` has collected the exit status.
+      await expect.poll(() => unlessFailed(() => process.kill(watchdog, 0))).toBeUndefined();
+    }
+
+    await held.release();
+    const pid = await pidIn(() => waiter.printed.stdout);
+    expect([children().length, children().includes(watchdog)]).toEqual([2, what === "keeps"]);
+    waiter.child.kill("SIGKILL");
+    await expect.poll(() => isRunning(pid)).toBe(false);
+    expect(waiter.printed.stderr).toBe("");
   });
 
   it("releases the lock if the command cannot be started", async () => {
