@@ -8,21 +8,18 @@ import {
   objectsSchema,
   setSchema,
   slotSchema,
-  text,
   valueSchema,
   voteSchema,
   whole,
 } from "./envelope.ts";
+import { isDecisionSubject, mostPageRows, shortRowsSchema } from "./short-pages.ts";
 
-const decision = v.pipe(
-  text(limits.requests.decisionIdBytes + 16),
-  v.startsWith("decision/"),
-  v.transform((s) => s as Subject),
-);
+const decision = v.custom<Subject>(isDecisionSubject, "not a decision");
 const rowsOf = <Row extends v.GenericSchema>(row: Row) => v.pipe(v.array(row), v.maxLength(limits.log.messagePageRows));
 
 const row = v.strictObject({ subject: decision, promised: ballotSchema, vote: v.nullable(voteSchema) });
-const decisionRows = v.pipe(v.array(row), v.maxLength(limits.log.messagePageBytes / limits.decisions.ballotBytes));
+const longRows = v.pipe(v.array(row), v.maxLength(mostPageRows));
+const decisionRows = v.lazy((rows) => (Array.isArray(rows) ? longRows : shortRowsSchema));
 const logPart = { kind: v.literal("log"), after: slotSchema };
 const decisionsPart = { kind: v.literal("decisions"), after: decision };
 

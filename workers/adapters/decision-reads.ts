@@ -13,7 +13,7 @@ import { SUCCESSOR, type Subject, type Vote } from "../../src/paxos/messages.ts"
 import { slot } from "../../src/support/brand.ts";
 import { utf8Length } from "../../src/support/bytes.ts";
 import { forRows, numberIn, textIn, type Sql, type SqlRow, type SqlValue } from "../../src/support/storage/sql.ts";
-import { checkedVote, decodeRow, idChecksum, unpackBallot, unpackPromise } from "./stored-votes.ts";
+import { checkedVote, decodeRow, idChecksum, unpackBallot, unpackPromise, type Unpacked } from "./stored-votes.ts";
 import { bundledVote, bundleSql } from "./vote-bundles.ts";
 
 /** What is known of a decision without reading a large value. */
@@ -85,6 +85,7 @@ export function readVote(sql: Sql, subject: Subject): Vote {
 
 /** The clients' decisions after this subject, sorted. A caller that goes on after a damaged row gets all sound ones. */
 export function* rowsAfter(sql: Sql, after: Subject): Generator<DecisionRow | DamagedRow> {
+  const ballots: BundleBallots = new Map();
   for (let at = after, isLast = false; !isLast;) {
     let rows = sql.all(selectFrom, at);
     const isInPlace = rows[0]?.["id"] === at || isSoundNeighbour(sql.all(selectNeighbours("(?)"), at)[0]?.["below"]);
@@ -97,7 +98,7 @@ export function* rowsAfter(sql: Sql, after: Subject): Generator<DecisionRow | Da
     for (const row of rows) {
       const subject = String(row["id"]) as Subject;
       if (subject.startsWith(SUCCESSOR) && hasSoundId(row)) return;
-      const decision = orDamage(() => decisionIn(subject, row));
+      const decision = orDamage(() => decisionIn(subject, row, ballots));
       // A damaged id may equal a sound one, and must not take its place.
       if (decision instanceof DamagedRow && !hasSoundId(row)) continue;
       if (subject !== at) yield decision;
@@ -117,11 +118,16 @@ function orDamage<Result>(decode: () => Result): Result | DamagedRow {
   }
 }
 
-function voteIn(subject: Subject, row: SqlRow): Vote {
-  const [ballot, value] = [textIn(row, "ballot"), textIn(row, "value")];
-  return row["place"] === null
-    ? checkedVote(subject, slot(1), unpackBallot(ballot), value)
-    : bundledVote(subject, ballot, value);
+/** The ballots of the bundles that one page has met, by their stored text. Many votes share each. */
+type BundleBallots = Map<string, Unpacked>;
+
+function voteIn(subject: Subject, row: SqlRow, ballots?: BundleBallots): Vote {
+  const text = textIn(row, "ballot");
+  const value = textIn(row, "value");
+  if (row["place"] === null) return checkedVote(subject, slot(1), unpackBallot(text), value);
+  const ballot = ballots?.get(text) ?? unpackBallot(text);
+  ballots?.set(text, ballot);
+  return bundledVote(subject, ballot, value);
 }
 
 /** A bundled vote is also the promise, until a higher one is stored in the row. */
@@ -137,9 +143,9 @@ function headIn(subject: Subject, row: SqlRow): DecisionHead {
   return { promised: promiseIn(subject, row, vote), valueBytes: utf8Length(vote.value), hasRow: true, vote };
 }
 
-function decisionIn(subject: Subject, row: SqlRow): DecisionRow {
+function decisionIn(subject: Subject, row: SqlRow, ballots: BundleBallots): DecisionRow {
   if (!subject.startsWith(BEFORE_DECISIONS)) throw misled;
   const hasVote = row["ballot"] !== null || row["value"] !== null || row["place"] !== null;
-  const vote = hasVote ? voteIn(subject, row) : null;
+  const vote = hasVote ? voteIn(subject, row, ballots) : null;
   return { subject, promised: promiseIn(subject, row, vote), vote };
 }

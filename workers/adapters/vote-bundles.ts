@@ -13,7 +13,7 @@ import type { Subject, Vote } from "../../src/paxos/messages.ts";
 import { slot } from "../../src/support/brand.ts";
 import { utf8Length } from "../../src/support/bytes.ts";
 import { numberIn, type Sql } from "../../src/support/storage/sql.ts";
-import { checkedVote, checksumLength, packBallot, unpackBallot, voteChecksum } from "./stored-votes.ts";
+import { checkedVote, checksumLength, packBallot, voteChecksum, type Unpacked } from "./stored-votes.ts";
 
 export const createBundles = "CREATE TABLE IF NOT EXISTS bundles (id INTEGER PRIMARY KEY, ballot TEXT, votes BLOB)";
 
@@ -37,8 +37,8 @@ export const bundleSql = {
 } as const;
 
 /** @throws {DamagedRow} if the checksum differs, as it also does at a wrong place. */
-export function bundledVote(subject: Subject, ballot: string, entry: string): Vote {
-  const stored = { ...unpackBallot(ballot), checksum: entry.slice(0, checksumLength) };
+export function bundledVote(subject: Subject, { ballot, isInherited }: Unpacked, entry: string): Vote {
+  const stored = { ballot, isInherited, checksum: entry.slice(0, checksumLength) };
   return checkedVote(subject, slot(1), stored, entry.slice(checksumLength));
 }
 

@@ -76,15 +76,21 @@ const mergeRows = (a: DecisionRow, b: DecisionRow): DecisionRow => ({
   vote: higherVote(a.vote, b.vote),
 });
 
-export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], mostRows?: number): DecisionsPage {
-  const [end = null] = pages.flatMap((page) => page.upTo ?? []).toSorted(compareSubjects);
+/** @param end the end of the shortest page. Beyond it, the votes of one acceptor are unknown. */
+function mergedRows(pages: readonly DecisionsPage[], end: Subject | null): readonly DecisionRow[] {
   const bySubject = new Map<Subject, DecisionRow>();
   for (const row of pages.flatMap((page) => page.rows)) {
     const other = bySubject.get(row.subject);
     if (other !== undefined) bySubject.set(row.subject, mergeRows(other, row));
     else if (end === null || compareSubjects(row.subject, end) <= 0) bySubject.set(row.subject, row);
   }
-  const all = [...bySubject.values()].toSorted((a, b) => compareSubjects(a.subject, b.subject));
+  return [...bySubject.values()].toSorted((a, b) => compareSubjects(a.subject, b.subject));
+}
+
+export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], mostRows?: number): DecisionsPage {
+  const [end = null] = pages.flatMap((page) => page.upTo ?? []).toSorted(compareSubjects);
+  // Equal pages of several acceptors can be one object. Its rows are sorted already.
+  const all = pages.every((page) => page === pages[0]) ? (pages[0]?.rows ?? []) : mergedRows(pages, end);
   const values = all.map((row) => row.vote?.value);
   const rows = all.slice(0, fitting(values, mostRows));
   return { kind: "decisions", after, upTo: rows.length < all.length ? lastOfCutPage(rows).subject : end, rows };
@@ -97,11 +103,12 @@ export function mergeDecisions(after: Subject, pages: readonly DecisionsPage[], 
 export function settledVote(rows: readonly DecisionRow[], majority: number): Vote | null {
   // M7: an inherited vote below its acceptor's promise does not count. Another acceptor may have inherited a higher
   // vote, and the inherited promise (M6) is the only sign of that.
-  const votes = rows.flatMap(({ promised, vote }) => {
-    if (vote === null) return [];
+  const votes: Vote[] = [];
+  for (const { promised, vote } of rows) {
+    if (vote === null) continue;
     const isOutranked = outranks(promised, vote.ballot) && outranks(promised, lowestBallot);
-    return vote.inherited === true && isOutranked ? [] : [vote];
-  });
+    if (!(vote.inherited === true && isOutranked)) votes.push(vote);
+  }
   const holders = ({ ballot, value }: Vote): number =>
     votes.filter((other) => sameBallot(ballot, other.ballot) && value === other.value).length;
   return votes.find((vote) => holders(vote) >= majority) ?? null;

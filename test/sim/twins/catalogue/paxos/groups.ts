@@ -4,6 +4,7 @@ import type { Twin } from "../../twin.ts";
 const area = "decisions";
 const model = "test/sim/model/groups.test.ts";
 const property = "test/sim/property/decision-groups.test.ts";
+const pages = "test/sim/property/decision-pages.test.ts";
 
 export const decisionGroups: readonly Twin[] = [
   {
@@ -105,6 +106,28 @@ export const decisionGroups: readonly Twin[] = [
     replace: 'name === "subject" || name === "value" || name === "ballot"',
     check: property,
     expected: /W4 the steps/,
+  },
+  {
+    name: "joins-ballots-of-one-incarnation",
+    area,
+    rule: "W8",
+    wrong: "A short page states a vote under another ballot of the same incarnation.",
+    file: "src/wire/short-pages.ts",
+    find: "known !== undefined && sameBallot(ballot, ballots[known] ?? null)",
+    replace: "known !== undefined",
+    check: pages,
+    expected: /W8 the rows/,
+  },
+  {
+    name: "shares-pages-of-equal-length",
+    area,
+    rule: "W8",
+    wrong: "An acceptor's page counts as a copy of another one, so a minority's vote looks chosen.",
+    file: "src/wire/acceptor-codec.ts",
+    find: "known.get(text) ??",
+    replace: "[...known].find(([other]) => other.length === text.length)?.[1] ??",
+    check: pages,
+    expected: /W8 each reply/,
   },
   {
     name: "keeps-an-outdated-promise",
