@@ -20,6 +20,7 @@ runMenu("bench", {
   overload: entry("bench/overload.ts", "fixed rates beyond the capacity, a pause and a burst, beside etcd"),
   expiry: entry("bench/expiry.ts", "many keys, leases or instances that end together, beside etcd"),
   features: entry("bench/features.ts", "features through the library, HTTP and the command, at two sizes"),
+  calls: entry("bench/calls.ts", "a long list of decisions and a handover of synod lock, beside etcd"),
   versions: entry("bench/versions.ts", "this checkout beside another one"),
   scorecard: entry("bench/scorecard.ts", "whether any case is worse than in the last release, in virtual time"),
   start: entry("bench/start.ts", "new isolates and the start of the command, optionally beside the last release"),

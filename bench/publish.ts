@@ -19,6 +19,7 @@ const parts = [
   "writes",
   "http",
   "lookups",
+  "calls",
   "jobs",
   "outage",
   "cold",

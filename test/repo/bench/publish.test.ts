@@ -18,7 +18,7 @@ const ratios = ["library", "http", "enqueue", "jobs"].flatMap((group) =>
   ),
 );
 const names =
-  "region-sets doctor proposal-work sales capacity clock other-outages http library resident bridge enqueue jobs bursts local-bursts isolates first-requests binding lookup-costs command first-write growth limits backup fleet";
+  "region-sets doctor proposal-work sales capacity clock other-outages http library resident bridge enqueue jobs bursts local-bursts isolates first-requests binding lookup-costs command first-write calls growth limits backup fleet";
 const rowsOf = (...rows: readonly string[]): readonly (readonly string[])[] =>
   ["Name", ...rows].map((row) => row.split(";"));
 const tables = {
