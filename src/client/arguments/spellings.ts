@@ -35,6 +35,8 @@ const habits: readonly Habit[] = [
   [times, "ttl", "pass ttl, in seconds from now"],
   ["metadata", /put$/, "store it in the value, with json(value)"],
   ["type", /^get$/, "call text() or json() on the result"],
+  ["cachettl", /^(get|list)$/, "call synod.cached(prefix, { maxAge })"],
+  ["cachettl ttl", /^cached$/, "pass maxAge, in seconds"],
   ["cachettl", "maxAge", 'pass { consistency: "local", maxAge }'],
   ["limit count cursor", /^list$/, "call pages(prefix, { limit })"],
   ["ns db database", "namespace"],

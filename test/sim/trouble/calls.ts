@@ -83,6 +83,7 @@ const keys = [
     "transaction.list": (synod, options, name) => synod.transact(async (keys) => keys.list(name), options),
     "synod.watch": (synod, options, key) => all(synod.watch({ key }, options)),
     "synod.mirror": async (synod, options, name) => (await synod.mirror(name, options)).close(),
+    "synod.cached": (synod, options, name) => synod.cached(name, options),
     "watch.ready": async (synod, options, key) => {
       await using watch = synod.watch({ key }, options);
       await watch.ready;

@@ -32,7 +32,21 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
 
 /** The methods whose surplus argument cannot change a write, by their name or title. Any other one must refuse it. */
 const withoutCount = new Set([
-  ...["get", "has", "list", "pages", "history", "watch", "mirror", "keys", "values", "entries", "forEach", "changes"],
+  ...[
+    "get",
+    "has",
+    "list",
+    "pages",
+    "history",
+    "watch",
+    "mirror",
+    "cached",
+    "keys",
+    "values",
+    "entries",
+    "forEach",
+    "changes",
+  ],
   ...["text", "Value.json", "Entry.json", "Leader.json", "ChosenValue.json", "Decision.json", "ListedDecision.json"],
   ...[
     "find",

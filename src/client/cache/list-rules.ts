@@ -1,12 +1,14 @@
 /**
- * The rules of a cached list of instances (SPEC S16, S28), as pure functions of its state and the time. `planCall` says
- * what a call does, and each function `after…` returns the state after one event. `instance-list.ts` sends the lookups
+ * The rules of a cached list (SPEC S16, S28, G74), as pure functions of its state and the time. `planCall` says
+ * what a call does, and each function `after…` returns the state after one event. `cached-list.ts` sends the lookups
  * and waits. All times are in ms, on the monotonic clock.
  */
-import type { LookupJson } from "../json-types.ts";
+import type { List } from "./list-source.ts";
 
 /** A lookup that takes longer is late. */
 export const lateMs = 1_000;
+/** A refresh of another request that takes longer may have stopped with that request. This includes a fallback. */
+export const abandonedMs: number = 2 * lateMs;
 /** How long picks wait for a late lookup if the last list is empty. An instance may have registered since. */
 const emptyListWaitMs = 2_000;
 /** An early refresh gets the time that it may need, and this time for a call to come and begin it. */
@@ -24,11 +26,11 @@ type Confirmation =
   /** A refresh has failed, and Synod has been slow since. */
   | { readonly type: "unreachable" };
 
-export interface ListState {
+export interface ListState<Item = unknown> {
   readonly maxAgeMs: number;
   /** True if the caller has named a `consistency` or `maxAge: 0`. The list then never chooses a `local` lookup. */
   readonly isStrict: boolean;
-  readonly list: LookupJson | null;
+  readonly list: List<Item> | null;
   readonly confirmation: Confirmation;
   /** From then on, a call begins an early refresh. Infinity once a refresh has begun. */
   readonly expiringAt: number;
@@ -40,7 +42,7 @@ export interface ListState {
   readonly exactMs: number;
 }
 
-export const initialState = (maxAgeMs: number, hasNamedConsistency: boolean): ListState => ({
+export const initialState = <Item>(maxAgeMs: number, hasNamedConsistency: boolean): ListState<Item> => ({
   maxAgeMs,
   isStrict: maxAgeMs === 0 || hasNamedConsistency,
   list: null,
@@ -105,7 +107,7 @@ export function planCall(state: ListState, caller: Caller, now: number): Plan {
  * outage delays only those at its start.
  */
 export function waitForInstanceMs({ list, confirmation }: ListState, now: number): number {
-  if (list === null || list.instances.length > 0 || confirmation.type === "unreachable") return 0;
+  if (list === null || list.items.length > 0 || confirmation.type === "unreachable") return 0;
   const lateSince = confirmation.type === "late" ? confirmation.since : now;
   return Math.max(0, lateSince + emptyListWaitMs - now);
 }
@@ -129,6 +131,10 @@ export function mayJoin(state: ListState, running: RunningRefresh, wanted: Refre
   return isSlow || running.ageMs < state.maxAgeMs;
 }
 
+/** Whether a call would wait for a refresh, and could take the result of one that an earlier call has sent. */
+export const mayAwaitOther = (state: ListState, now: number): boolean =>
+  state.maxAgeMs > 0 && freshnessOf(state, now) === "expired";
+
 /** Whether the nearest region's list is good enough if a lookup is late. */
 export const mayFallBack = ({ confirmation, isStrict }: ListState): boolean =>
   confirmation.type !== "confirmed" && !isStrict;
@@ -144,9 +150,10 @@ export const acceptedAgeMs = ({ maxAgeMs }: ListState): number =>
 export const lateAfterMs = ({ confirmation }: ListState, outlastsRequest: boolean): number =>
   confirmation.type === "confirmed" || outlastsRequest ? lateMs : 2 * lateMs;
 
-export const isBehind = (state: ListState, found: LookupJson): boolean => found.revision < (state.list?.revision ?? 0);
+export const isBehind = (state: ListState, found: List<unknown>): boolean =>
+  found.revision < (state.list?.revision ?? 0);
 
-export function afterBegin(state: ListState, now: number): ListState {
+export function afterBegin<Item>(state: ListState<Item>, now: number): ListState<Item> {
   const begun = { ...state, expiringAt: Infinity };
   switch (freshnessOf(state, now)) {
     case "fresh":
@@ -162,8 +169,8 @@ export function afterBegin(state: ListState, now: number): ListState {
 }
 
 /** The result of a lookup. */
-export interface Finding {
-  readonly list: LookupJson;
+export interface Finding<Item = unknown> {
+  readonly list: List<Item>;
   /** `fallback` is the nearest region's list after a late lookup. `change` has waited until the service has changed. */
   readonly source: RefreshKind | "fallback" | "change";
   readonly tookMs: number;
@@ -173,7 +180,11 @@ export interface Finding {
   readonly isCacheable: boolean;
 }
 
-export function afterFinding(state: ListState, finding: Finding, now: number): ListState & { list: LookupJson } {
+export function afterFinding<Item>(
+  state: ListState<Item>,
+  finding: Finding<Item>,
+  now: number,
+): ListState<Item> & { list: List<Item> } {
   const { source, tookMs, wasOvertaken, isCacheable } = finding;
   const isConfirmed = source !== "fallback" || state.confirmation.type === "confirmed";
   const confirmation: Confirmation = { type: isConfirmed ? "confirmed" : "unconfirmed" };
@@ -206,27 +217,34 @@ function timesOf(state: ListState, { source, tookMs }: Finding): { keptMs: numbe
 }
 
 /** @param timeoutMs the longest time that the late refresh can still take. */
-export function afterLateness(state: ListState, timeoutMs: number, now: number): ListState {
+export function afterLateness<Item>(state: ListState<Item>, timeoutMs: number, now: number): ListState<Item> {
   const isKnown = state.confirmation.type === "late" || state.confirmation.type === "unreachable";
   const confirmation: Confirmation = isKnown ? state.confirmation : { type: "late", since: now };
   return { ...state, confirmation, slowUntil: now + timeoutMs };
 }
 
 /** The end of a refresh that has found a list. */
-export const afterSuccess = (state: ListState, tookMs: number): ListState =>
+export const afterSuccess = <Item>(state: ListState<Item>, tookMs: number): ListState<Item> =>
   tookMs >= lateMs ? withSlowSpell(state) : { ...state, slowUntil: -Infinity };
 
 /** @param isLatest false if a later refresh has begun. Synod may have recovered since, so nothing is delayed. */
-export function afterOutage(state: ListState, isLatest: boolean, now: number): ListState {
+export function afterOutage<Item>(state: ListState<Item>, isLatest: boolean, now: number): ListState<Item> {
   const dueAt = isLatest ? now + state.maxAgeMs : state.dueAt;
   return withSlowSpell({ ...state, dueAt, confirmation: { type: "unreachable" } });
 }
 
 /** The next caller waits for a refresh. That follows a sleep or a freeze, and an error that callers must see. */
-export const afterEarlyExpiry = (state: ListState): ListState => ({ ...state, dueAt: -Infinity, slowUntil: -Infinity });
+export const afterEarlyExpiry = <Item>(state: ListState<Item>): ListState<Item> => ({
+  ...state,
+  dueAt: -Infinity,
+  slowUntil: -Infinity,
+});
 
-/** The namespace is gone. A later outage must not bring its instances back. */
-export const afterDeletion = (state: ListState): ListState => ({ ...state, list: null });
+/** The namespace is gone. A later outage must not bring its list back. */
+export const afterDeletion = <Item>(state: ListState<Item>): ListState<Item> => ({ ...state, list: null });
 
 /** Spares callers the wait for the next refresh. One that comes much later waits again: Synod may have recovered. */
-const withSlowSpell = (state: ListState): ListState => ({ ...state, slowUntil: state.dueAt + state.maxAgeMs });
+const withSlowSpell = <Item>(state: ListState<Item>): ListState<Item> => ({
+  ...state,
+  slowUntil: state.dueAt + state.maxAgeMs,
+});

@@ -1,8 +1,7 @@
 /** The rules of a cached list of instances hold after any order of events, as overlapping refreshes can cause it. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { InstanceJson, LookupJson } from "../../../src/client/json-types.ts";
-import * as rules from "../../../src/client/services/list-rules.ts";
+import * as rules from "../../../src/client/cache/list-rules.ts";
 
 const timeoutMs = 15_000;
 const duration = fc.constantFrom(0, 50, 400, 950, 1_000, 1_900, 2_000, 5_000, 20_000);
@@ -35,7 +34,7 @@ function apply(state: rules.ListState, happened: Event, now: number): rules.List
       return rules.afterOutage(state, happened.isLatest, now);
     case "found": {
       const { revision, isEmpty, tookMs } = happened;
-      const list = { revision, instances: isEmpty ? [] : [{} as InstanceJson] } as unknown as LookupJson;
+      const list = { revision, items: isEmpty ? [] : [{}] };
       return rules.afterSuccess(rules.afterFinding(state, { ...happened, list, isCacheable: true }, now), tookMs);
     }
   }
@@ -91,7 +90,7 @@ test("[S16] while a refresh is late, only a call that would otherwise fail waits
   await forEachStep((last) => {
     const { happened, state, at, callAt } = last;
     if (happened.type !== "late" || state.list === null || callAt >= at + timeoutMs) return;
-    const mayWait = state.list.instances.length === 0 && callAt < at + 2_000;
+    const mayWait = state.list.items.length === 0 && callAt < at + 2_000;
 
     expect(planOf(last).waits).toBe(false);
     expect(planOf(last, true).waits && !mayWait).toBe(false);
