@@ -74,13 +74,16 @@ const objectsOf = (classNames: readonly string[]): object =>
   Object.fromEntries(classNames.map((className) => [className.toUpperCase(), { className, useSQLite: true }]));
 
 /** The workers of an arrangement. The first is the app. */
-async function workersOf(entry: string, arrangement: Arrangement): Promise<readonly object[]> {
+async function workersOf(
+  entry: string,
+  arrangement: Arrangement,
+  ownClasses: readonly string[],
+): Promise<readonly object[]> {
   const common = {
     compatibilityDate: "2026-11-17",
     bindings: { SYNOD_OPEN: "true", SYNOD_TRACE_URL: "", SYNOD_AUDIT: "false" },
   };
   const synodClasses = ["Acceptor", "Checker", "Clock", "Replica"];
-  const ownClasses = entry === testApp ? ["Room"] : [];
   const app = { ...common, ...(await modulesOf(entry)), name: "app", unsafeDirectSockets: [{ host: "127.0.0.1" }] };
   if (arrangement === "embedded") return [{ ...app, durableObjects: objectsOf([...synodClasses, ...ownClasses]) }];
 
@@ -102,9 +105,16 @@ async function openRequest({ host, hostname, port }: URL, path: string, body: st
   return { leave: () => void socket.resetAndDestroy(), status };
 }
 
-/** @param entry the path of the app's main module. */
-export async function startSite(entry: string, arrangement: Arrangement): Promise<Site> {
-  const options = { workers: await workersOf(entry, arrangement), host: "127.0.0.1", port: 0, cf: false };
+/**
+ * @param entry the path of the app's main module.
+ * @param ownClasses the app's own Durable Objects.
+ */
+export async function startSite(
+  entry: string,
+  arrangement: Arrangement,
+  ownClasses: readonly string[] = entry === testApp ? ["Room"] : [],
+): Promise<Site> {
+  const options = { workers: await workersOf(entry, arrangement, ownClasses), host: "127.0.0.1", port: 0, cf: false };
   const miniflare = new Miniflare({
     ...convertV4MiniflareOptions(options as Parameters<typeof convertV4MiniflareOptions>[0]),
     handleStructuredLogs: () => undefined,
