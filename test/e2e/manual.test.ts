@@ -128,8 +128,8 @@ it.each(manualPages)("an example runs or imports each program of %s", (page) => 
   expect(unused).toEqual([]);
 });
 
-/** These errors say that a fragment uses a name of the reader's own program, or a module of a Worker. */
-const undeclared = /\/fragment-\d+\.ts\(.*error TS(2304|2307|2448|2454|2503|2552|18004):/;
+/** These errors say that a fragment uses a name of the reader's own program, or a module or base class of a Worker. */
+const undeclared = /\/fragment-\d+\.ts\(.*error TS((2304|2307|2448|2454|2503|2552|18004):|2339: Property '(ctx|env)')/;
 
 const givenTest = "declare function it(name: string, test: () => Promise<void>): void;";
 
