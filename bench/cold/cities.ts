@@ -1,13 +1,22 @@
-/** Proposals of gateways in cities: their times, and the calls and rows that they cause. */
+/** Proposals and reads of gateways in cities: their times beside those of etcd, and the calls and rows of proposals. */
 import { Meter } from "../../test/sim/cost/meter.ts";
-import { calls, home, QuietApp, type Call } from "../../test/sim/gray/quiet-app.ts";
+import { three } from "../../test/sim/gray/deployment.ts";
+import { calls, home, libraryGet, QuietApp, type Call } from "../../test/sim/gray/quiet-app.ts";
 import type { GatewayNode } from "../../test/sim/nodes/gateway-node.ts";
-import { roundTripMs, type City } from "../../test/support/cities.ts";
+import { hubOf, roundTripMs, type City } from "../../test/support/cities.ts";
 import { median } from "../../test/support/measuring/report.ts";
 import { progress, times, whole, type Table } from "../run.ts";
 
+export interface Model {
+  /** Each figure is the median of this many seeds. */
+  readonly rounds: number;
+  /** The mean time until a write is durable. */
+  readonly commitMs: number;
+}
+
 const cities: readonly City[] = ["Virginia", "Frankfurt", "São Paulo", "Tokyo", "Johannesburg", "Sydney"];
 const localProposal: Call = { ...calls.proposal, isLocal: true };
+const plainGet: Call = { method: "GET", path: "/kv/k" };
 /** After this time, the work that follows a response has ended, in ms. */
 const restMs = 8_000;
 
@@ -25,23 +34,54 @@ const situations: Readonly<Record<string, Situation>> = {
   "Warm gateway": async (app, city) => app.msOf(localProposal, await warmUp(app, app.newGatewayIn(city))),
   "New gateway, inside your Worker": async (app, city) => app.msOf(localProposal, app.newGatewayIn(city)),
   "New gateway, API token": async (app, city) => app.msOf(calls.proposal, app.newGatewayIn(city)),
-  "For comparison: one read": async (app, city) =>
-    app.msOf({ method: "GET", path: "/kv/k", isLocal: true }, app.newGatewayIn(city)),
+  "For comparison: one read": async (app, city) => app.msOf({ ...plainGet, isLocal: true }, app.newGatewayIn(city)),
 };
 
-export async function timeProposalsInCities(rounds: number): Promise<Table> {
-  const table = [["Proposal from, ms", "Round trip to a majority", ...Object.keys(situations)]];
+/** The round trip from a city to a majority of the regions. */
+const majorityTripMs = (city: City): number => median(three.map((region) => roundTripMs(city, region)));
+
+/**
+ * What etcd needs with the same round trips, if its leader is in `home`, the client's connection is open, and it checks
+ * no token. The leader asks a majority for each linearizable read. A write also waits for one commit.
+ */
+const etcdReadMs = (city: City): number => roundTripMs(city, home) + majorityTripMs(hubOf(home));
+
+/** @param measure gets a new deployment. @returns the median of its results. */
+async function medianOf({ rounds, commitMs }: Model, measure: (app: QuietApp) => Promise<number>): Promise<string> {
+  const measured: number[] = [];
+  for (let seed = 1; seed <= rounds; seed += 1)
+    measured.push(await measure(await QuietApp.deployed(seed, "cities", commitMs)));
+  return whole(median(measured));
+}
+
+/** The nearest replica has served a read before, as in an app that is in use. Its first one also stores rows. */
+async function timeUsualRead(app: QuietApp, call: Call, city: City): Promise<number> {
+  await app.msOf(call, app.newGatewayIn(city));
+  await app.world.run(3_000);
+  return app.msOf(call, app.newGatewayIn(city));
+}
+
+/** Each read has an API token, and reaches a new gateway. */
+export async function timeReadsInCities(model: Model): Promise<Table> {
+  const table = [["New gateway and API token, ms", "Lookup", "Get", "The library's `get`", "etcd"]];
+  for (const city of ["Virginia", "London", "Frankfurt", "Tokyo", "Sydney"] as const) {
+    progress(`reads from ${city}`);
+    const row: string[] = [city];
+    for (const call of [calls.lookup, plainGet, libraryGet])
+      row.push(await medianOf(model, async (app) => timeUsualRead(app, call, city)));
+    table.push([...row, whole(etcdReadMs(city))]);
+  }
+  return table;
+}
+
+export async function timeProposalsInCities(model: Model): Promise<Table> {
+  const table = [["Proposal from, ms", "Round trip to a majority", ...Object.keys(situations), "etcd"]];
   for (const city of cities) {
     progress(`proposals from ${city}`);
-    const trips = ["wnam", "enam", "weur"].map((region) => roundTripMs(city, region));
-    const row = [city, whole(median(trips))];
-    for (const situation of Object.values(situations)) {
-      const measured: number[] = [];
-      for (let seed = 1; seed <= rounds; seed += 1)
-        measured.push(await situation(await QuietApp.deployed(seed, "cities"), city));
-      row.push(whole(median(measured)));
-    }
-    table.push(row);
+    const row = [city, whole(majorityTripMs(city))];
+    for (const situation of Object.values(situations))
+      row.push(await medianOf(model, async (app) => situation(app, city)));
+    table.push([...row, whole(etcdReadMs(city) + model.commitMs)]);
   }
   return table;
 }
@@ -54,7 +94,7 @@ const regionSets = [
 ];
 
 /** Each proposal reaches a new gateway inside an app's Worker. */
-export async function compareRegionSets(rounds: number): Promise<Table> {
+export async function compareRegionSets({ rounds, commitMs }: Model): Promise<Table> {
   const table = [["Proposal from, ms", ...regionSets.map((regions) => `\`${regions.join(",")}\``)]];
   for (const city of cities) {
     progress(`sets of regions, from ${city}`);
@@ -62,7 +102,7 @@ export async function compareRegionSets(rounds: number): Promise<Table> {
     for (const regions of regionSets) {
       const measured: number[] = [];
       for (let seed = 1; seed <= rounds; seed += 1) {
-        const app = await QuietApp.deployed(seed, regions);
+        const app = await QuietApp.deployed(seed, regions, commitMs);
         measured.push(await app.msOf(localProposal, app.newGatewayIn(city)));
       }
       row.push(whole(median(measured)));

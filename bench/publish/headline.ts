@@ -59,8 +59,8 @@ export const latenciesIn = (page: string): readonly Latency[] =>
 export function headlineOf(text: string): string {
   const far = farCaller.name;
   const [, nearProposal, , nearCreate] = rowIn(text, "proposals", "weur");
-  const [, , , farCreate] = rowIn(text, "proposals", far);
-  const [, , , withUnseenToken] = rowIn(text, "cities", far);
+  const [, , , withUnseenToken, , farCreate] = rowIn(text, "cities", far);
+  const [coldLookup, , , coldRead] = rowIn(text, "cold-reads", "London");
   const [farLock, , farEtcdLock] = rowIn(text, "distant-writes", far);
   const [hungProposal = "", hungCreate = ""] = rowIn(text, "outage", "decision").slice(3);
   const [lookupRate = "", readRate = ""] = rowIn(text, "lookups", "lookups of 100 instances", "63");
@@ -94,7 +94,11 @@ export function headlineOf(text: string): string {
     ],
     [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
     [
-      `A decision from ${far}, with an API token that Synod must first check (simulated)`,
+      "A lookup from London, with an API token that Synod must first check (simulated)",
+      ...withWinner("lower", `${coldLookup} ms`, `${coldRead} ms`),
+    ],
+    [
+      `A decision from ${far}, with such a token (simulated)`,
       ...withWinner("lower", `${withUnseenToken} ms`, `${farCreate} ms`),
     ],
   ]);

@@ -26,7 +26,8 @@ const tables = {
   proposals: rowsOf("wnam;66;80;1.2;140", "enam;66;81;1.2;70", "weur;84;95;1.1;160", "Sydney;200;350;1.8;270"),
   "distant-lookups": rowsOf("wnam;72;135", "enam;73;68", "weur;90;150", "Sydney;215;271"),
   "distant-writes": rowsOf("wnam;1;2;3;4;5", "Sydney;440;980;278;670;273"),
-  cities: rowsOf("Tokyo;1;2;3;4;5", "Sydney;203;398;395;669;269"),
+  cities: rowsOf("Tokyo;1;2;3;4;5", "Sydney;203;398;395;669;269;316"),
+  "cold-reads": rowsOf("London;146;147;148;152"),
   latency: rowsOf(
     "Northern California;1;230;1;1;165",
     "Montreal;1;167;1;1;84",
@@ -80,7 +81,8 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
     "| Decisions a second with random ids, over plain HTTP (etcd: its JSON gateway) | 510 | **1,100** |",
     "of their capacity | **100 %** | 90 % |",
     "| A lock from Sydney | 440 ms | **278 ms** |",
-    "(simulated) | 669 ms | **270 ms** |",
+    "(simulated) | **146 ms** | 152 ms |",
+    "(simulated) | 669 ms | **316 ms** |",
   ]) {
     expect(files.get("README.md")).toContain(figures);
   }
