@@ -6,6 +6,7 @@ import { priceSteadyCalls, steadyCalls, steadyRates, type SteadyCall } from "./s
 import { simulateBill } from "./taught/bill.ts";
 import { orderService } from "./taught/orders.ts";
 import { read } from "./taught/sources.ts";
+import { flagReaders } from "./taught/workers.ts";
 
 const lines = read("docs/operating/cost-and-speed.md").split("\n");
 
@@ -47,4 +48,14 @@ it.for([0.1, 0.3, 1])("the table predicts the bill of %d orders a second", async
   const writes = (3 + 3 / 3 + 2) * orders;
   const amount = amountAt(steadyCalls.write, writes) + amountAt(steadyCalls.read, 9 / 60);
   expectWithinFactorOfTwo(amount, (await simulateBill(orderService(orders))).dollars);
+});
+
+it.for([30, 300])("the table predicts the bill of %d isolates that read flags", async (isolates) => {
+  const { dollars } = await simulateBill(flagReaders(isolates));
+  expectWithinFactorOfTwo(amountAt(steadyCalls.read, isolates / 30), dollars);
+});
+
+it("the table predicts the bill of 90 isolates that read flags from a separate Synod", async () => {
+  const { dollars } = await simulateBill({ ...flagReaders(90), isEmbedded: false });
+  expectWithinFactorOfTwo(amountAt(steadyCalls["checked-read"], 3), dollars);
 });

@@ -1,5 +1,5 @@
 /** The monthly bill of a program that the manual teaches: as simulated, and as its page states it. */
-import { prices } from "../../../support/cost/prices.ts";
+import { monthlyBill, prices } from "../../../support/cost/prices.ts";
 import { three } from "../../gray/deployment.ts";
 import { replace } from "../../library/globals.ts";
 import type { World } from "../../world.ts";
@@ -14,10 +14,14 @@ export interface TaughtProgram extends Place {
   readonly claim?: { readonly page: string; readonly words: string };
   /** The copies run in three regions, and each has its own gateway. Default: 1. */
   readonly copies?: number;
+  /** The copies start evenly within this time. Default: 10 s. */
+  readonly startWithinMs?: number;
+  /** How many of the program's own Durable Objects never sleep. */
+  readonly ownAwakeObjects?: number;
   /** The time whose use is counted. Default: 2 minutes. */
   readonly countedMs?: number;
   /** It runs inside the Worker that contains Synod, so no token is checked. */
-  readonly isEmbedded?: true;
+  readonly isEmbedded?: boolean;
   /** Turns the page's text into the program that runs, for example by removing the lines that end a demonstration. */
   readonly edit?: (text: string) => string;
   /** The names that the text takes from its surroundings. */
@@ -31,7 +35,7 @@ export const titleOf = ({ file, marker }: Place): string => (marker === undefine
 export const isPython = (program: Place): boolean => program.file.endsWith(".py");
 
 export async function simulateBill(program: TaughtProgram): Promise<StandingCost> {
-  const { copies = 1, countedMs = 120_000, edit = (text) => text, given, load } = program;
+  const { copies = 1, startWithinMs = 10_000, countedMs = 120_000, edit = (text) => text, given, load } = program;
   const text = edit(textAt(program));
   using cleanUp = new DisposableStack();
   // Every other server, such as an instance or a bank, answers at once.
@@ -43,7 +47,7 @@ export async function simulateBill(program: TaughtProgram): Promise<StandingCost
   const run = async (host: Host): Promise<void> =>
     isPython(program) ? runPython(text, host, cleanUp) : runJavaScript(text, host, given?.(host));
 
-  return await priceStandingUse(
+  const cost = await priceStandingUse(
     {
       title: titleOf(program),
       countedMs,
@@ -52,13 +56,15 @@ export async function simulateBill(program: TaughtProgram): Promise<StandingCost
         const token = program.isEmbedded ? rootToken : deployment.apiToken;
         for (let copy = 0; copy < copies; copy += 1) {
           const main: Program = async (_, process, send) => run({ process, send, copy });
-          deployment.start(main, three[copy % three.length], (copy * 10_000) / copies, token);
+          deployment.start(main, three[copy % three.length], (copy * startWithinMs) / copies, token);
         }
         if (load !== undefined) deployment.start(load, undefined, 10_000);
       },
     },
     "own",
   );
+  const use = { ...cost, awakeObjects: cost.awakeObjects + (program.ownAwakeObjects ?? 0) };
+  return { ...use, dollars: monthlyBill(use) };
 }
 
 /** @returns the plan's price for a program without a claim. @throws {Error} if the page lacks the claim's words. */

@@ -7,6 +7,7 @@ import type { TaughtProgram } from "./bill.ts";
 import { fetchOf, type Host } from "./javascript.ts";
 import { orderService } from "./orders.ts";
 import { read, type Place } from "./sources.ts";
+import { flagReaders, objectCandidates } from "./workers.ts";
 
 const minuteMs = 60_000;
 const nothing = (): void => undefined;
@@ -177,6 +178,16 @@ export const taughtPrograms: readonly TaughtProgram[] = [
 
   ...inGuide("worker", null, [{ marker: "schedules:", ...idleWorker, edit: scheduledWorker }]),
 
+  { ...flagReaders(30), claim: { page: guide("worker"), words: "With 30 isolates, the bill is about $_ a month" } },
+  { ...objectCandidates, claim: { page: objectCandidates.file, words: "the bill is about $_ a month" } },
+  {
+    file: "examples/game-round.md",
+    marker: 'register("game"',
+    copies: 4,
+    edit: (text) => replaced(text, '"game-1"', "process.argv[2]"),
+    claim: { page: "examples/game-round.md", words: "With four servers, the bill is about $_ a month" },
+  },
+
   ...inGuide("web-page", "Ten pages that always wait cost about $_ a month", [
     {
       marker: "<title>Quiz",
@@ -227,6 +238,7 @@ export const taughtPrograms: readonly TaughtProgram[] = [
 export const endingPrograms: readonly (Place & { readonly reason: string })[] = [
   { file: guide("frameworks"), marker: "+page.svelte", reason: "its timer only redraws a countdown" },
   { file: "examples/python/participant.py", reason: "it never calls Synod" },
+  { file: "examples/game-round.md", marker: "untilStart", reason: "its loop only reads the page's clock" },
   { file: "examples/python/counter.py", reason: "its loop repeats one increment after a conflict" },
   { file: "examples/python/nightly.py", reason: "its loop renews a lock until two reports are stored" },
 ];
