@@ -81,7 +81,7 @@ async function measure({
   if (chosen.includes("reads")) tables["cold-reads"] = await timeReadsInCities(model);
   if (chosen.includes("cities")) {
     tables["cities"] = await timeProposalsInCities(model);
-    tables["proposal-work"] = await countWorkOfProposals();
+    tables["proposal-work"] = await countWorkOfProposals(model);
   }
   if (chosen.includes("sets")) tables["region-sets"] = await compareRegionSets(model);
   if (chosen.includes("sales")) {
@@ -89,6 +89,7 @@ async function measure({
     tables["sales"] = await measureSales({
       visitors: integer("visitors", isQuick ? 200 : usualVisitors),
       seed: integer("seed", 1),
+      commitMs: model.commitMs,
       inEachCity: integer("gateways", usualGateways),
       knownMs: knownMs === 0 ? null : knownMs,
     });
@@ -106,7 +107,7 @@ Each visitor reaches a new gateway, unless the row gives the gateways in each ci
   rounds: 9,
   flags: {
     only: `which tables are measured: ${parts.join(", ")}`,
-    commit: `the mean ms of a write to disk, except in sales (${usualCommitMs})`,
+    commit: `the mean ms of a write to disk (${usualCommitMs})`,
     start: `the ms that a sleeping object needs to start (${usualStartMs})`,
     seed: "selects the cities and the moments of a sale (1)",
     gateways: `the gateways in each city, in the sales whose visitors share gateways (${usualGateways})`,

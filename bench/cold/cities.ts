@@ -113,8 +113,12 @@ export async function compareRegionSets({ rounds, commitMs }: Model): Promise<Ta
 }
 
 /** Sends `count` proposals for different ids at once. @returns the calls that all objects get, and the rows that they write. */
-async function countWork(prepare: (app: QuietApp) => Promise<GatewayNode>, count: number): Promise<readonly string[]> {
-  const app = await QuietApp.deployed(1, "cities");
+async function countWork(
+  { commitMs }: Model,
+  prepare: (app: QuietApp) => Promise<GatewayNode>,
+  count: number,
+): Promise<readonly string[]> {
+  const app = await QuietApp.deployed(1, "cities", commitMs);
   const gateway = await prepare(app);
   const meter = new Meter(app.world);
   for (const cluster of [app.cluster, app.system]) meter.attach(cluster);
@@ -132,13 +136,13 @@ async function countWork(prepare: (app: QuietApp) => Promise<GatewayNode>, count
   return [queues.calls - callsBefore, app.system.gatewayCalls - systemCallsBefore, rowsWritten].map(whole);
 }
 
-export async function countWorkOfProposals(): Promise<Table> {
+export async function countWorkOfProposals(model: Model): Promise<Table> {
   const warm = async (app: QuietApp): Promise<GatewayNode> => warmUp(app, app.newGateway(home));
   const inSydney = async (app: QuietApp): Promise<GatewayNode> => app.newGatewayIn("Sydney");
   return [
     ["Inside your Worker", "Calls", "Of these, to `_system`", "Rows"],
-    ["A proposal at a warm gateway in a region", ...(await countWork(warm, 1))],
-    ["A proposal at a new gateway in Sydney", ...(await countWork(inSydney, 1))],
-    ["1,000 proposals at once at that new gateway", ...(await countWork(inSydney, 1_000))],
+    ["A proposal at a warm gateway in a region", ...(await countWork(model, warm, 1))],
+    ["A proposal at a new gateway in Sydney", ...(await countWork(model, inSydney, 1))],
+    ["1,000 proposals at once at that new gateway", ...(await countWork(model, inSydney, 1_000))],
   ];
 }

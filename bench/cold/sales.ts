@@ -7,6 +7,8 @@ export interface SaleOptions {
   readonly visitors: number;
   /** The result depends much on how soon the first proposal is chosen, so try several seeds. */
   readonly seed: number;
+  /** The mean time until a write is durable. */
+  readonly commitMs: number;
   /** The gateways in each city, in the sales whose visitors share gateways. */
   readonly inEachCity: number;
   /** How long before a sale the shared gateways have last seen the API token, in ms. Null: never. */
@@ -34,11 +36,11 @@ function nameOf({ isLocal, sharesGateways }: Row, { inEachCity, knownMs }: SaleO
 
 async function measureSale(row: Row, options: SaleOptions): Promise<readonly string[]> {
   const { ids, isLocal, sharesGateways } = row;
-  const { visitors, seed, inEachCity, knownMs } = options;
+  const { visitors, seed, commitMs, inEachCity, knownMs } = options;
   const name = nameOf(row, options);
   progress(`a sale of ${ids} to ${visitors}, ${name}`);
 
-  const app = await deployForSale(1, seed);
+  const app = await deployForSale(1, seed, commitMs);
   const gateways = sharesGateways ? newGateways(app, inEachCity) : undefined;
   if (gateways !== undefined && knownMs !== null) await introduceToken(app, gateways, knownMs);
 

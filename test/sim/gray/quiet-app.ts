@@ -11,8 +11,10 @@ import type { GatewayNode } from "../nodes/gateway-node.ts";
 import { Deployment, type Layout } from "./deployment.ts";
 
 export const home = "enam";
-/** The mean time until a write is durable, in ms. */
-export const usualCommitMs = 20;
+/** The mean time until a write is durable, for published figures, in ms. Users of Cloudflare report about 38. */
+export const usualCommitMs = 40;
+/** The bounds in the tests are for this time. */
+const testedCommitMs = 20;
 /** After this time, the last alarm that follows a use has rung. */
 const restMs = 400_000;
 
@@ -67,7 +69,7 @@ export class QuietApp extends Deployment {
   }
 
   /** The namespace has a key and a service, the token has been used, and all objects are awake. */
-  static async deployed(seed = 1, layout: Layout = "atlantic", commitMs = usualCommitMs): Promise<QuietApp> {
+  static async deployed(seed = 1, layout: Layout = "atlantic", commitMs = testedCommitMs): Promise<QuietApp> {
     const app = new QuietApp(seed, layout, commitMs);
     const rules = ["keys", "decisions", "services", "locks"].map((on) => ({
       ns: "default",

@@ -40,8 +40,8 @@ export async function introduceToken(app: QuietApp, gateways: Gateways, pauseMs:
  * Limits the calls of each object.
  * @param scale the objects are so many times slower than Cloudflare's. So that fraction of a crowd waits as long as all would.
  */
-export async function deployForSale(scale: number, seed = 1): Promise<QuietApp> {
-  const app = await QuietApp.deployed(seed, "cities");
+export async function deployForSale(scale: number, seed = 1, commitMs?: number): Promise<QuietApp> {
+  const app = await QuietApp.deployed(seed, "cities", commitMs);
   app.cluster.queues.callMs = scale * platformCallMs;
   return app;
 }
