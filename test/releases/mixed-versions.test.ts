@@ -58,6 +58,12 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
     });
   });
 
+  it("[R20] the older objects serve a read that names an early barrier", async () => {
+    await withMixed(current, older, async (synod) => {
+      expect(await readWithEarlyBarrier(synod)).toEqual({ status: 404, hasNamedBarrier: true });
+    });
+  });
+
   it("the older gateway works with the current objects", async () => {
     const ofRelease = (await import(join(older, "src/store/shared/semantics.ts"))) as { readonly SEMANTICS: number };
     // A gateway refuses to back up a store with newer semantics, because it might misread the rows.
@@ -101,6 +107,16 @@ async function expectNamedGauges(synod: Mixed): Promise<void> {
   const expected = { replica_stalled: "000", names_up: "1", election_candidates: "10", service_healthy: "10" };
   for (const [name, values] of Object.entries(expected))
     expect(text.match(new RegExp(`(?<=^synod_${name}\\S* )\\d`, "gm"))?.join(""), name).toBe(values);
+}
+
+/** R20: an older replica ignores the hint. This must be the first request to `default`, which is then quiet. */
+async function readWithEarlyBarrier(synod: Mixed): Promise<object> {
+  const token = { name: "early", rules: holderRules("default") };
+  const created = await new Client(synod.url, "", true).send("create a token", "POST /tokens", token);
+  const response = await fetch(`${synod.url}/kv/early`, { headers: bearer(textIn(created.body, "secret")) });
+  await response.body?.cancel();
+  const hasNamedBarrier = (await synod.messages()).some((message) => message.includes('"readIndex"'));
+  return { status: response.status, hasNamedBarrier };
 }
 
 /** O11: a replica marks the result, and the gateway refuses it. */
