@@ -94,13 +94,10 @@ export function headlineOf(text: string): string {
     ],
     [`A lock from ${far}`, ...withWinner("lower", `${farLock} ms`, `${farEtcdLock} ms`)],
     [
-      "A lookup from London, with an API token that Synod must first check (simulated)",
+      "A lookup from London, with a newly seen API token (simulated)",
       ...withWinner("lower", `${coldLookup} ms`, `${coldRead} ms`),
     ],
-    [
-      `A decision from ${far}, with such a token (simulated)`,
-      ...withWinner("lower", `${withUnseenToken} ms`, `${farCreate} ms`),
-    ],
+    [`A decision from ${far}, likewise`, ...withWinner("lower", `${withUnseenToken} ms`, `${farCreate} ms`)],
   ]);
 }
 

@@ -82,7 +82,7 @@ test("a run replaces the blocks of the manual, and keeps the text around them", 
     "of their capacity | **100 %** | 90 % |",
     "| A lock from Sydney | 440 ms | **278 ms** |",
     "(simulated) | **146 ms** | 152 ms |",
-    "(simulated) | 669 ms | **316 ms** |",
+    "likewise | 669 ms | **316 ms** |",
   ]) {
     expect(files.get("README.md")).toContain(figures);
   }
