@@ -16,6 +16,8 @@ import { start, WaitingQueue, type Verdict } from "./waiting-queue.ts";
 export interface Entrant {
   readonly client: string;
   readonly arrivedAt: number;
+  /** Whether this gateway is one of a cluster's processes. */
+  readonly isInCluster: boolean;
   /** Requests of different kinds wait in different queues. Called only while the gateway is busy. */
   kind(): string;
   now(): number;
@@ -143,7 +145,9 @@ export class Turns {
     entrant.after(0, () => {
       // If several timers were set in one turn, the first begins the next.
       if (turn === this.#turn) {
-        this.#beginTurn(entrant.now(), now);
+        // In one process no call waits for an idle loop. A pause would only delay the refusals until their clients reconnect.
+        const mustPause = entrant.isInCluster && entrant.now() - now >= limits.gateway.longTurnMs;
+        this.#beginTurn(entrant.now(), mustPause);
         if (this.#started === 0 && this.#queues.size > 0) this.#wakeWhenLate(entrant, entrant.now());
       }
       resolve();
@@ -164,17 +168,16 @@ export class Turns {
     });
   }
 
-  #beginTurn(now: number, timerSetAt: number): void {
-    // A loop that stays busy runs timers too. After a long turn it first finishes its work, so that calls can leave.
-    const wasLong = now - timerSetAt >= limits.gateway.longTurnMs;
-    this.#places = wasLong ? limits.gateway.startsAfterLongTurn : limits.gateway.startsPerTurn;
+  /** @param mustPause a loop that stays busy runs timers too. It must first finish its work, so that calls can leave. */
+  #beginTurn(now: number, mustPause: boolean): void {
+    this.#places = mustPause ? limits.gateway.startsAfterLongTurn : limits.gateway.startsPerTurn;
     this.#turn += 1;
     this.#timerSetAt = -Infinity;
     this.#started = 0;
     this.#startedBy.clear();
     this.#backlog.forgetLate(now);
 
-    this.#refuseOverdue(now, wasLong ? 1 : limits.gateway.refusalsPerTurn);
+    this.#refuseOverdue(now, mustPause ? 1 : limits.gateway.refusalsPerTurn);
     this.#startWaiting(now);
   }
 

@@ -21,13 +21,14 @@ let retryAfterSeconds: number[];
 /** If set, each request that starts waits in a lane whose quickest call took this time. */
 let laneMs: number | null;
 let leaveLane: (() => void)[];
+let isInCluster: boolean;
 
 beforeEach(() => {
   timers.clear();
   responses = Promise.withResolvers();
   queue = new FairScheduler();
   [now, started, refused, retryAfterSeconds] = [0, [], [], []];
-  [laneMs, leaveLane] = [null, []];
+  [laneMs, leaveLane, isInCluster] = [null, [], true];
 });
 
 function after(ms: number, then: () => void): () => void {
@@ -37,7 +38,7 @@ function after(ms: number, then: () => void): () => void {
 
 /** @returns a function that gives the request's verdict so far. */
 function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBytes = 0): () => string {
-  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
+  const usual = { client: "greedy", isInCluster, kind: () => "puts", afterwards: () => undefined };
   let state = "wait";
   const entrant = { ...usual, arrivedAt: now, now: () => now, after, ...given };
   void queue.schedule(entrant, entrant, bodyBytes, async (verdict) => {
@@ -159,6 +160,16 @@ it("[G70] starts fewer requests after a long turn", async () => {
   expect(started).toHaveLength(busyRequests + startsAfterLongTurn + startsPerTurn);
 });
 
+it("[G70] does not pause after a long turn outside a cluster", async () => {
+  isInCluster = false;
+  flood(busyRequests + 3 * refusalsPerTurn);
+  now = longTurnMs;
+  await nextTurn();
+  now = startWaitMs;
+  await nextTurn();
+  expect([started.length, refused.length]).toEqual([busyRequests + startsPerTurn, refusalsPerTurn]);
+});
+
 it("[G70] is not busy after the requests' own timers have refused a queue", async () => {
   flood(busyRequests + 10 * refusalsPerTurn);
   now = refusedByMs;
@@ -234,7 +245,7 @@ it("[G70] starts a waiting request of another kind behind a kind that is held", 
 /** Starts a request in a busy gateway. @returns what names it in `enterLane`. */
 async function startCounted(): Promise<object> {
   const request = {};
-  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
+  const usual = { client: "greedy", isInCluster, kind: () => "puts", afterwards: () => undefined };
   void queue.schedule(request, { ...usual, arrivedAt: now, now: () => now, after }, 0, async () => responses.promise);
   await allTurns();
   return request;
