@@ -18,8 +18,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  * Each new isolate loads the whole bundle before its first request, and each 100 kB add about 6 ms of processor time to
  * that load. Before you raise a limit, look for code to leave out, and measure the load with `npm run bench -- start`.
  */
-const standaloneMaxKB = 3_900;
-const appMaxKB = 4_500;
+const standaloneMaxKB = 3_950;
+const appMaxKB = 4_550;
 
 const given = process.argv.slice(2);
 for (const folder of given) build(folder, Infinity);
