@@ -260,7 +260,8 @@ export class CachedList<Item> {
       this.#state = timer.wasFrozen ? rules.afterEarlyExpiry(this.#state) : rules.afterSuccess(this.#state, tookMs);
       give(items);
     } catch (error) {
-      if (SynodError.is(error, "namespace-deleted")) this.#state = rules.afterDeletion(this.#state);
+      const isGone = SynodError.is(error) && this.#source.forgetsAfter.includes(error.code);
+      if (isGone) this.#state = rules.afterDeletion(this.#state);
       if (this.#state.list === null || !isOutage(error)) {
         this.#state = rules.afterEarlyExpiry(this.#state);
         throw error;

@@ -240,7 +240,7 @@ export const afterEarlyExpiry = <Item>(state: ListState<Item>): ListState<Item> 
   slowUntil: -Infinity,
 });
 
-/** The namespace is gone. A later outage must not bring its list back. */
+/** The list is gone, or the client may no longer read it. A later outage must not bring it back. */
 export const afterDeletion = <Item>(state: ListState<Item>): ListState<Item> => ({ ...state, list: null });
 
 /** Spares callers the wait for the next refresh. One that comes much later waits again: Synod may have recovered. */

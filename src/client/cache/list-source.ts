@@ -27,6 +27,8 @@ export interface ListSource<Item> {
   readonly subject: string;
   /** True if the program has chosen the consistency of the lookups. */
   readonly hasNamedConsistency: boolean;
+  /** The errors after which the last list must not be used again, not even in an outage. */
+  readonly forgetsAfter: readonly SynodError["code"][];
   readonly lookUp: (transport: Transport, reading: Reading) => Promise<List<Item>>;
 }
 

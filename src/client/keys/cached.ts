@@ -9,7 +9,7 @@ import type { ReadOptions } from "../transport/reads.ts";
 import { sharedMemory } from "../transport/shared-memory.ts";
 import type { Transport } from "../transport/transport.ts";
 import { readRange } from "./listing.ts";
-import type { Entry } from "./value.ts";
+import { nameInMap, type Entry } from "./value.ts";
 
 export interface CachedOptions extends CallOptions {
   /** How long the keys are used before they are read again, in seconds. Default: 30. */
@@ -18,23 +18,51 @@ export interface CachedOptions extends CallOptions {
 
 const cachedRules = { ...callRules, maxAge: is.number(0) };
 
-/** Refuses a key without the prefix. A flag with that mistake would silently keep its default. */
+/** Also copies the bytes. A caller may wipe a secret after its use, or transfer the buffer to a stream. */
+const copyOf = (entry: Entry): Entry =>
+  Object.assign(Object.create(Reflect.getPrototypeOf(entry)) as Entry, entry, {
+    bytes: entry.bytes.slice(),
+    keyBytes: entry.keyBytes.slice(),
+  });
+
+/**
+ * Refuses a key without the prefix. A flag with that mistake would silently keep its default.
+ * All callers share the entries, so the map returns copies. It makes each on demand, because most calls read few keys.
+ */
 class PrefixMap extends Map<string, Entry> {
   readonly #prefix: string;
 
   constructor(prefix: string, entries: readonly Entry[]) {
-    super(entries.map((entry) => [entry.key, entry]));
+    super(entries.map((entry) => [nameInMap(entry), entry]));
     this.#prefix = prefix;
   }
 
   override get(key: string): Entry | undefined {
     checkArgument("get: the key", key, is.string);
-    if (key.startsWith(this.#prefix)) return super.get(key);
-    throw invalid(`cached keys have their prefix: pass ${JSON.stringify(this.#prefix + key)}`);
+    if (!key.startsWith(this.#prefix))
+      throw invalid(`cached keys have their prefix: pass ${JSON.stringify(this.#prefix + key)}`);
+    const entry = super.get(key);
+    return entry === undefined ? undefined : copyOf(entry);
   }
 
   override has(key: string): boolean {
     return this.get(key) !== undefined;
+  }
+
+  override *entries(): MapIterator<[string, Entry]> {
+    for (const [key, entry] of super.entries()) yield [key, copyOf(entry)];
+  }
+
+  override *values(): MapIterator<Entry> {
+    for (const entry of super.values()) yield copyOf(entry);
+  }
+
+  override [Symbol.iterator](): MapIterator<[string, Entry]> {
+    return this.entries();
+  }
+
+  override forEach(visit: (entry: Entry, key: string, map: Map<string, Entry>) => void, self?: unknown): void {
+    for (const [key, entry] of this) visit.call(self, entry, key, this);
   }
 }
 
@@ -47,6 +75,8 @@ const keysOf = (prefix: string): ListSource<Entry> => ({
   identity: prefix,
   subject: `the keys with the prefix ${JSON.stringify(prefix)}`,
   hasNamedConsistency: false,
+  // Keys can be secrets. A client that is refused must not get them again whenever Synod is slow.
+  forgetsAfter: ["unauthorized", "forbidden", "prefix-moved", "namespace-deleted"],
   async lookUp(transport, reading) {
     const { lifetime, signal } = reading;
     const options = { ...consistencyOf(reading), lifetime, signal };

@@ -136,6 +136,36 @@ it("[G74] a refusal reaches a whole crowd at once, also if there are last values
   expect(longestMs).toBeLessThan(400);
 });
 
+it.each([
+  [401, "unauthorized"],
+  [403, "forbidden"],
+  [410, "prefix-moved"],
+  [410, "namespace-deleted"],
+])("[G74] after %i %s, neither a slow response nor an outage brings the keys back", async (status, code) => {
+  const isolate = new Isolate();
+  const { respond } = isolate;
+  await within(31_000, isolate.visit());
+  isolate.respond = async () => {
+    await new Promise((resolve) => setTimeout(resolve, 1_200));
+    return Response.json(problemOf(status, code), { status });
+  };
+  expect(await within(3_000, isolate.visit())).toBe("1");
+  expect(await within(3_000, isolate.visit())).toMatchObject({ code });
+  isolate.respond = never;
+  expect(await within(16_000, isolate.visit())).toMatchObject({ code: "deadline" });
+  isolate.respond = respond;
+  expect(await within(200, isolate.visit())).toBe("1");
+});
+
+it("[G74] after an error that is no refusal of the client, the keys still last through an outage", async () => {
+  const isolate = new Isolate();
+  await within(31_000, isolate.visit());
+  isolate.respond = async () => Response.json(problemOf(400, "invalid-parameter"), { status: 400 });
+  expect(await within(200, isolate.visit())).toMatchObject({ code: "invalid-parameter" });
+  isolate.respond = never;
+  expect(await within(1_100, isolate.visit())).toBe("1");
+});
+
 it("[G74] clients with another token, namespace, header or deployment share nothing", async () => {
   const isolate = new Isolate();
   isolate.respond = async () => isolate.page(String(isolate.urls.length));
@@ -162,6 +192,58 @@ it("each caller gets its own map, which refuses a key without the prefix", async
   expect(() => flags.has("a")).toThrow('pass "flags/a"');
   flags.clear();
   expect(await isolate.visit()).toBe("1");
+});
+
+it("[G74] a caller that changes an entry, or gives its bytes away, changes nothing for the next", async () => {
+  const isolate = new Isolate();
+  const flags = (await within(100, isolate.client().cached("flags/"))) as ReadonlyMap<string, Entry>;
+  const before = JSON.stringify([...flags]);
+  const entries = [flags.get("flags/a") as Entry, ...flags.values()];
+  entries.push(...[...flags, ...flags.entries()].map(([, entry]) => entry));
+  flags.forEach((entry) => entries.push(entry));
+  expect(entries.map((entry) => entry.text())).toEqual(Array(5).fill("1"));
+
+  for (const entry of entries) {
+    entry.keyBytes.fill(255);
+    structuredClone(entry.bytes, { transfer: [entry.bytes.buffer as ArrayBuffer] });
+    Object.assign(entry, { revision: 0, visitor: "ada" });
+  }
+  expect(JSON.stringify([...(await isolate.client().cached("flags/"))])).toBe(before);
+});
+
+it("[G74] the map has each key, also those that are not UTF-8", async () => {
+  const isolate = new Isolate();
+  const keys = ["ZmxhZ3Mv/g==", "ZmxhZ3Mv/w=="].map((key) => ({ key, keyEncoding: "base64", value: key }));
+  isolate.respond = async () => Response.json({ keys, revision: 5, cursor: null });
+  expect(await within(100, isolate.client().cached("flags/"))).toHaveProperty("size", 2);
+});
+
+it("[G74] each prefix and each maxAge has keys of its own", async () => {
+  const isolate = new Isolate();
+  await within(6_000, isolate.visit());
+  isolate.value = "2";
+  const read = async (maxAge: number): Promise<unknown> =>
+    within(100, isolate.client().cached("flags/", { maxAge }).then(flagOf));
+  expect([await read(30), await read(5), await read(0)]).toEqual(["1", "2", "2"]);
+  await within(100, isolate.client().cached("other/"));
+  expect(isolate.urls).toHaveLength(4);
+});
+
+it("[G74] with maxAge: 0, a call takes no read that was sent before it", async () => {
+  const isolate = new Isolate();
+  const read = async (): Promise<unknown> => isolate.client().cached("flags/", { maxAge: 0 });
+  await within(10, read());
+  expect(await within(100, read())).toBeInstanceOf(Map);
+  expect(isolate.urls).toHaveLength(2);
+});
+
+it("an aborted signal and a closed client fail a call, although the keys are cached", async () => {
+  const isolate = new Isolate();
+  await within(100, isolate.visit());
+  const [client, signal] = [isolate.client(), AbortSignal.abort()];
+  expect(await within(0, client.cached("flags/", { signal }))).toBe(signal.reason);
+  client.close();
+  expect(await within(0, client.cached("flags/"))).toMatchObject({ code: "closed" });
 });
 
 it("a read with maxAge still asks Synod each time, and still fails if it is too stale", async () => {
