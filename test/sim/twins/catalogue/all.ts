@@ -2,6 +2,7 @@
 import type { Twin } from "../twin.ts";
 import { acceptor } from "./paxos/acceptor.ts";
 import { acceptorStorage } from "./paxos/storage.ts";
+import { cachedKeys } from "./cached-keys.ts";
 import { clockSleep } from "./clock-sleep.ts";
 import { clocks } from "./replica/clocks.ts";
 import { cold } from "./gateway/cold.ts";
@@ -106,6 +107,7 @@ export const catalogue: readonly Twin[] = [
   ...serviceDiscovery,
   ...sendWindow,
   ...writeOrder,
+  ...cachedKeys,
 ];
 
 /** Changes no behaviour. It must survive, which shows that the runner does not report every twin as caught. */
