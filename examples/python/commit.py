@@ -8,6 +8,7 @@
 # An ID is a time in seconds since 1970 and a name, such as 1800000000-order-7. Take the time at which the order was placed,
 # so that each retry has the same ID. participant.py says what a participant must do.
 # An API token needs the rule default:keys:read,write:commit/*.
+# A participant with a wrong URL never confirms. Once all others have the outcome, run `synod kv delete commit/open/ID`.
 #
 #   commit/open/ID            the participants and the outcome. It stays until all participants have confirmed the outcome
 #   commit/state/ID           "undecided", "commit" or "abort". It keeps the ID from beginning twice, and expires

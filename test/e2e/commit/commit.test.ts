@@ -27,6 +27,13 @@ const twins = [
     scenario: "slow_coordinator",
   },
   {
+    mistake: "an outcome expires while its ID can still begin",
+    file: "commit.py",
+    right: "max(last_begin(id), (now + KEEP) * 1000)",
+    wrong: "(now + KEEP) * 1000",
+    scenario: "clock_far_ahead",
+  },
+  {
     mistake: "one confirmation closes a transaction",
     file: "commit.py",
     right: "all(confirmed)",
@@ -57,7 +64,7 @@ describe.skipIf(!hasProgram("python3"))("commit.py", () => {
   }
 
   it("keeps one outcome through lost responses, crashes, pauses and a long outage of a participant", async () => {
-    expect(await runScenarios(examples)).toMatch(/Ran 7 tests.*\n\nOK\n$/);
+    expect(await runScenarios(examples)).toMatch(/Ran 8 tests.*\n\nOK\n$/);
   });
 
   it.each(twins)("the scenarios fail if $mistake", async ({ file, right, wrong, scenario }) => {

@@ -202,6 +202,20 @@ class Scenarios(unittest.TestCase):
         self.assertEqual((self.states(committed), self.states(aborted)), (["committed"] * 3, ["aborted"] * 3))
         self.assertEqual(self.keys(), [])
 
+    def test_clock_far_ahead(self):
+        def crash(_):
+            raise Crash
+
+        self.skipped += 3 * DAY
+        id = self.new_id()
+        self.assertRaises(Crash, self.run_with, id, OUTCOME, crash)
+        self.recover()  # on a machine with the right time
+        self.expect_finished({id: "abort"})
+
+        self.advance(2 * DAY)
+        self.assertEqual(commit.run(id, self.urls), "abort")
+        self.assertEqual(self.listed(), {"open": [], "outcomes": []}, "the transaction has begun again")
+
     def test_report_of_several_pages(self):
         commit.run(self.new_id(), self.urls)
         self.advance(3601)

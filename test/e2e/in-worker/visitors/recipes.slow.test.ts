@@ -25,15 +25,22 @@ it("[G74] flags: a new isolate has the default in an outage, and a warm one its 
   await expect.poll(theme, { timeout: 60_000, interval: 500 }).toEqual({ dark: false });
 }, 180_000);
 
-it("leader: after the leader's restart, the alarms alone elect one that works", async () => {
+it("leader: one object keeps its seat between its alarms, and after its restart the alarms alone elect another", async () => {
   const { site, synod } = running();
   await startCandidates(site);
   await expect.poll(async () => synod.get("poller/last"), { timeout: 30_000 }).not.toBeNull();
   const before = await synod.electionInfo("poller");
 
+  // Without a request, the runtime evicts idle objects in this time. The seat needs renewals to outlast it.
+  await synod.delete("poller/last");
+  await sleep(40_000);
+  expect((await synod.electionInfo("poller")).leader?.token).toBe(before.leader?.token);
+  expect((await synod.get("poller/last"))?.text()).toBe(before.leader?.text());
+
   await site.visit(`/candidate/${before.leader?.text()}/crash`);
   await synod.delete("poller/last");
   await expect.poll(async () => synod.get("poller/last"), { timeout: 120_000, interval: 500 }).not.toBeNull();
   expect((await synod.get("poller/last"))?.text()).toBe(await leaderOf(synod));
+  expect(regions).toContain(await leaderOf(synod));
   expect((await synod.electionInfo("poller")).leader?.token).toBeGreaterThan(before.leader?.token ?? Infinity);
-}, 180_000);
+}, 240_000);

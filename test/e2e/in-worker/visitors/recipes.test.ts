@@ -109,4 +109,12 @@ it("leader: one object works, and a former leader writes nothing, also while a r
     await expect.poll(async () => hasRung(first), patience).toBe(true);
   }
   expect([await leaderOf(synod), await worker()]).toEqual([successor, successor]);
+
+  // The former leader stands again. On a slow machine, another object's alarm can come first.
+  const vacateForFirst = async (): Promise<string | undefined> => {
+    if (((await leaderOf(synod)) ?? first) !== first) await synod.breakElection("poller");
+    await ring(first);
+    return worker();
+  };
+  await expect.poll(vacateForFirst, { ...patience, interval: 250 }).toBe(first);
 });
