@@ -5,26 +5,31 @@
 import type { Plugin } from "esbuild";
 import { execFile } from "node:child_process";
 import { join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { generating, replace } from "./console.ts";
-import { keptBuild } from "./kept-build.ts";
+import { generating, replace, type Generated } from "./console.ts";
+import { keptBuild, type Built } from "./kept-build.ts";
 
 const repository = resolve(import.meta.dirname, "../..");
 const modulePath = "workers/features/openapi/routes/document.js";
 
-/**
- * The generator loads all routes, which is slow. So it runs only if a source or a package has changed since its last run.
- * @returns the module's text.
- */
-export async function buildApiDocument(root = repository): Promise<string> {
-  const bytes = await keptBuild(root, "api-document", async () => {
-    const args = [join(root, "scripts/api/print-module.ts")];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { encoding: "buffer", maxBuffer: Infinity });
-    return { output: stdout, inputs: [] };
-  });
-  const module = new TextDecoder().decode(bytes);
+/** The generator loads all routes, which is slow. So it runs only if a file that it loads may have changed. */
+export async function buildApiDocument(root = repository): Promise<Generated> {
+  const { output, inputs } = await keptBuild(root, "api-document", async () => runGenerator(root));
+  const module = new TextDecoder().decode(output);
   replace(join(root, modulePath), module);
-  return module;
+  return { module, inputs };
 }
 
-export const withApiDocument: Plugin = generating(modulePath, buildApiDocument);
+async function runGenerator(root: string): Promise<Built> {
+  const reporter = new URL("loaded-files.ts", import.meta.url).href;
+  const args = ["--import", reporter, join(root, "scripts/api/print-module.ts")];
+  const options = { encoding: "buffer", maxBuffer: Infinity } as const;
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, options);
+  const urls = stderr.toString().match(/^file:\S+$/gm) ?? [];
+  return { output: stdout, inputs: urls.map((url) => fileURLToPath(url)) };
+}
+
+export const apiDocumentPlugin = (inputs?: string[]): Plugin => generating(modulePath, buildApiDocument, inputs);
+
+export const withApiDocument: Plugin = apiDocumentPlugin();

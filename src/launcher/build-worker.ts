@@ -1,7 +1,7 @@
 /** Bundles a Worker and its imports into one module, with esbuild. Modules that the runtime provides are left out. */
 import { build } from "esbuild";
 import { resolve } from "node:path";
-import { withApiDocument } from "./api-document.ts";
+import { apiDocumentPlugin } from "./api-document.ts";
 import { consolePlugin } from "./console.ts";
 import { LauncherError } from "./errors.ts";
 import type { Built } from "./kept-build.ts";
@@ -17,7 +17,7 @@ export async function buildWorker(entry: string): Promise<Built> {
     target: "es2024",
     conditions: ["workerd", "worker", "browser"],
     external: ["cloudflare:*", "node:*"],
-    plugins: [consolePlugin((files) => inputs.push(...files)), withApiDocument],
+    plugins: [consolePlugin(inputs), apiDocumentPlugin(inputs)],
     logLevel: "silent",
   }).catch((error: unknown) => {
     throw new LauncherError(`the worker does not build: ${(error as Error).message}`);

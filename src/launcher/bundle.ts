@@ -41,7 +41,8 @@ export async function bundleOf(entry: string, checkout = fileURLToPath(root)): P
   // Loading esbuild takes time, and most starts do not need it.
   const build = async (): Promise<Built> => (await import("./build-worker.ts")).buildWorker(entry);
   const path = relative(checkout, entry).split(sep);
-  return path[0] === "workers" ? keptBuild(checkout, path.join("+"), build) : (await build()).output;
+  const { output } = path[0] === "workers" ? await keptBuild(checkout, path.join("+"), build) : await build();
+  return output;
 }
 
 /** The compatibility date of the deployment, which determines the behaviour of the runtime. */

@@ -66,19 +66,33 @@ export function replace(path: string, text: string): void {
   renameSync(draft, path);
 }
 
+export interface Generated {
+  readonly module: string;
+  /** The files from which the module was built. */
+  readonly inputs: readonly string[];
+}
+
 /**
  * A plugin that builds a generated module of the checkout that is being bundled. The bundle gets the text of this
  * build, because a concurrent build of earlier sources may overwrite the file.
  * @param modulePath relative to the checkout. The module's importer is in the same folder.
+ * @param inputs the plugin appends the module's inputs, which esbuild does not know.
  */
-export const generating = (modulePath: string, generate: (root: string) => Promise<string>): Plugin => ({
+export const generating = (
+  modulePath: string,
+  generate: (root: string) => Promise<Generated>,
+  inputs?: string[],
+): Plugin => ({
   name: modulePath,
   setup(bundler) {
     const name = basename(modulePath).replace(".", String.raw`\.`);
     bundler.onResolve({ filter: new RegExp(String.raw`^\./${name}$`) }, async ({ resolveDir }) => {
       const path = join(resolveDir, basename(modulePath));
       const root = resolve(path, ...modulePath.split("/").map(() => ".."));
-      return path === join(root, modulePath) ? { path, pluginData: { [modulePath]: await generate(root) } } : null;
+      if (path !== join(root, modulePath)) return null;
+      const generated = await generate(root);
+      inputs?.push(...generated.inputs);
+      return { path, pluginData: { [modulePath]: generated.module } };
     });
     bundler.onLoad({ filter: new RegExp(`${name}$`) }, ({ pluginData }) => {
       const contents = (pluginData as Readonly<Record<string, string>> | undefined)?.[modulePath];
@@ -87,12 +101,11 @@ export const generating = (modulePath: string, generate: (root: string) => Promi
   },
 });
 
-/** @param onInputs gets the files from which the console was built. */
-export const consolePlugin = (onInputs: (files: readonly string[]) => void): Plugin =>
-  generating(consoleModule, async (root) => {
-    const { module, metafile } = await buildModule(root);
-    onInputs(Object.keys(metafile.inputs).map((path) => resolve(root, path)));
-    return module;
-  });
+async function generateConsole(root: string): Promise<Generated> {
+  const { module, metafile } = await buildModule(root);
+  return { module, inputs: Object.keys(metafile.inputs).map((path) => resolve(root, path)) };
+}
 
-export const withConsole: Plugin = consolePlugin(() => undefined);
+export const consolePlugin = (inputs?: string[]): Plugin => generating(consoleModule, generateConsole, inputs);
+
+export const withConsole: Plugin = consolePlugin();

@@ -26,10 +26,13 @@ interface Head {
 const sourceFolders = ["console", "scripts/api", "src", "workers"];
 
 /** Builds write these modules and their drafts. They follow from the sources. */
-const generated = /workers[\\/](console[\\/]files|features[\\/]openapi[\\/]routes[\\/]document)\.js[^\\/]*$/;
+const generated = /workers[\\/](console[\\/]files|features[\\/]openapi[\\/]routes[\\/]document)\.js(\.\d+)?$/;
 
-/** @param name the name of the kept file. @returns the output of `build` for the checkout's current files. */
-export async function keptBuild(root: string, name: string, build: () => Promise<Built>): Promise<Uint8Array> {
+/**
+ * @param name the name of the kept file.
+ * @returns the result of `build` for the checkout's current files. A build that uses its output has its inputs too.
+ */
+export async function keptBuild(root: string, name: string, build: () => Promise<Built>): Promise<Built> {
   const file = join(root, ".cache/builds", name);
   const sources = sourcesOf(root);
   const sourcesHash = hashOfFiles(root, sources);
@@ -41,7 +44,7 @@ export async function keptBuild(root: string, name: string, build: () => Promise
     const headEnd = bytes.indexOf("\n");
     const { hash, others } = JSON.parse(bytes.toString("utf8", 0, headEnd)) as Head;
     const output = bytes.subarray(headEnd + 1);
-    return hash === hashOf(others, output) ? output : null;
+    return hash === hashOf(others, output) ? { output, inputs: others.map((path) => resolve(root, path)) } : null;
   });
   if (kept !== null) return kept;
 
@@ -56,7 +59,7 @@ export async function keptBuild(root: string, name: string, build: () => Promise
     Math.floor(attempt(() => fs.statSync(resolve(root, path)).ctimeMs) ?? 0) > beganAt;
   const isSteady = hashOfFiles(root, sourcesOf(root)) === sourcesHash && ![...sources, ...others].some(isTouched);
   if (isSteady) keep(file, Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), output]));
-  return output;
+  return { output, inputs };
 }
 
 /** The sources, the compiler's settings, and the files that say which packages are installed. Relative to `root`. */

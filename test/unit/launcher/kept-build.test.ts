@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { buildApiDocument } from "../../../src/launcher/api-document.ts";
 import { bundleOf } from "../../../src/launcher/bundle.ts";
 import { keptBuild } from "../../../src/launcher/kept-build.ts";
 
@@ -39,7 +40,7 @@ beforeEach(() => {
 
 /** @param around gets the step that reads the files. */
 async function start(around = async (readAll: () => string): Promise<string> => readAll()): Promise<string> {
-  const output = await keptBuild(root, "worker", async () => {
+  const { output } = await keptBuild(root, "worker", async () => {
     builds += 1;
     const text = await around(() => read(source) + read(dependency));
     return { output: Buffer.from(text), inputs: [at(source), at(dependency)] };
@@ -61,6 +62,7 @@ it.each<readonly [string, () => void]>([
 it.each<readonly [string, () => void]>([
   ["an edit that keeps the size and the time", () => write(source, "2")],
   ["an added file", () => write("workers/new/tsconfig.json", "")],
+  ["a file whose name begins like a generated module", () => write("workers/console/files.json", "")],
   ["a deleted file", () => fs.rmSync(at("src/unused.ts"))],
   ["a renamed file", () => fs.renameSync(at("src/unused.ts"), at("src/unused2.ts"))],
   ["a link with another target", () => link("src/link.ts", "src/unused.ts")],
@@ -153,5 +155,22 @@ it("a Worker is kept until a package of the Worker or of its console changes", a
   for (const [index, path] of packages.entries()) {
     write(path, `console.log("changed${index}");`);
     expect(await bundle()).toContain(`changed${index}`);
+  }
+});
+
+it("a Worker is kept until a package changes that only the generator of its OpenAPI document loads", async () => {
+  const [entry, library] = ["workers/features/openapi/routes/entry.js", "node_modules/two words/index.js"];
+  write(entry, 'export * from "./document.js";');
+  write("scripts/api/print-module.ts", 'import text from "two words"; console.log(`export const text = "${text}"`);');
+  write("package.json", '{ "type": "module" }');
+  const bundle = async (): Promise<string> => new TextDecoder().decode(await bundleOf(at(entry), root));
+
+  write(library, 'module.exports = "first";');
+  // The document is kept before the Worker is built, as after `npm ci`.
+  await buildApiDocument(root);
+  expect(await bundle()).toContain("first");
+  for (const text of ["second", "third"]) {
+    write(library, `module.exports = "${text}";`);
+    expect(await bundle()).toContain(text);
   }
 });
