@@ -79,7 +79,7 @@ export function admitToken(
 
   // The namespace's Durable Objects start during the token's lookup, so the request does not wait twice (L37).
   // The barrier of a read runs meanwhile too (R20).
-  const unrouted = { url: request.url, onlyReads: onlyReads(request), hasKey: request.headers.has("idempotency-key") };
+  const unrouted = { url: request.url, onlyReads: onlyReads(request), headers: request.headers };
   const lookup = { found, firstCopyMs: firstCopyMsOf(rootContext) };
   const prepared = startDuringTokenLookup(askOneReplica, rootContext, unrouted, lookup);
   return found.then((principal) => {

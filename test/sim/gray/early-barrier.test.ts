@@ -1,10 +1,11 @@
 /** Reads whose barrier runs during the check of their API token. Each reaches a new gateway. Time is virtual. */
 import { beforeEach, describe, expect, it } from "vitest";
 import type { RestoreCommand } from "../../../src/store/restore/command.ts";
-import { textOf } from "../../../src/support/bytes.ts";
-import { limits } from "../../../src/support/limits.ts";
+import { slot } from "../../../src/support/brand.ts";
+import { textOf, utf8 } from "../../../src/support/bytes.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { read } from "../../../workers/replica-client/reads.ts";
+import { askReplicas } from "../../../workers/replica-client/stages.ts";
 import { admitToken, digestAtOnce } from "../../support/gateway/http.ts";
 import { backUp, commandsOf, newStore, restoring } from "../../unit/store/restore/driver.ts";
 import { key, three } from "./deployment.ts";
@@ -50,6 +51,24 @@ async function afterBarrier<Result>(
   return heard?.type === "answer" ? heard.answer : null;
 }
 
+/** Collects the messages that gateways send to the namespace's replicas from now on. */
+function messagesTo({ cluster }: QuietApp): readonly string[] {
+  const messages: string[] = [];
+  for (const replica of cluster.replicas.values()) {
+    const receive = replica.fromClient.bind(replica);
+    replica.fromClient = (message, ...rest) => (messages.push(message), receive(message, ...rest));
+  }
+  return messages;
+}
+
+/** The context with other facts about its barrier. */
+const altered = (context: RequestContext, facts: Partial<RequestContext["earlyBarrier"]>): RequestContext => ({
+  ...context,
+  ...(context.earlyBarrier && { earlyBarrier: { ...context.earlyBarrier, ...facts } }),
+});
+
+const localGet = { type: "read", consistency: { type: "local", maxAgeMs: null }, query: { type: "get", key } } as const;
+
 const rowsOf = ({ cluster }: QuietApp): number => cluster.objects.reduce((sum, { sql }) => sum + sql.changes, 0);
 
 describe("[R20] a read with an early barrier", () => {
@@ -76,6 +95,70 @@ describe("[R20] a read with an early barrier", () => {
       return valueIn(context);
     });
     expect(second, "[R20] the value of a second read").toBe("later");
+  });
+
+  it("sees a write that was acknowledged before the client streamed the batch's body", async () => {
+    const app = await deployed();
+    deafen(app);
+    const { text } = await app.finish(async () => {
+      const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+      const headers = { ...libraryGet.headers, "transfer-encoding": "chunked" };
+      const streamed = { ...libraryGet, headers, body: readable, duplex: "half" } as unknown as Call;
+      const answer = app.ask(streamed, app.newGateway(follower));
+      await app.driver.pause(1_000);
+      await write(app, "later");
+      const writer = writable.getWriter();
+      void writer.write(utf8(libraryGet.body ?? "")).then(async () => writer.close());
+      return answer;
+    });
+    expect(text, "[R20] the value for a streamed body").toContain('"value":"later"');
+  });
+
+  it("runs another barrier unless the early one holds for it", async () => {
+    const app = await deployed();
+    deafen(app);
+    const routes: Record<string, (context: RequestContext) => Promise<string | null>> = {
+      "after a local read": async (context) => askReplicas(context, localGet).then(async () => valueIn(context)),
+      "in another namespace": async (context) => valueIn(altered(context, { namespace: "shop" })),
+      "behind the slot": async (context) => valueIn(altered(context, { slot: Promise.resolve(slot(1_000_000)) })),
+      "beside a local read": async (context) => {
+        const requests = [{ ...localGet, consistency: { type: "linearizable" } }, localGet] as const;
+        await askReplicas(context, { type: "batch", requests });
+        return valueIn(context);
+      },
+    };
+    const messages = messagesTo(app);
+    for (const [name, route] of Object.entries(routes)) {
+      const value = await afterBarrier(app, async (context) => write(app, name).then(async () => route(context)));
+      expect(value, "[R20] the value of a read with its own barrier").toBe(name);
+    }
+    expect(messages.filter((one) => one.includes("readIndex"))).toHaveLength(1);
+  });
+
+  it("[R16] shares no call with the reads of other requests", async () => {
+    const app = await deployed();
+    const messages = messagesTo(app);
+    await afterBarrier(app, async (context) => {
+      const { earlyBarrier: _, ...other } = context;
+      const first = [valueIn(other), valueIn(context)];
+      await app.driver.pause(1);
+      return Promise.all([...first, valueIn(other)]);
+    });
+    expect(messages.filter((one) => one.includes("readIndex"))).toEqual([expect.not.stringContaining('"batch"')]);
+  });
+
+  it("runs another barrier at a replica that has restarted, even if that has the slot", async () => {
+    const app = await deployed();
+    const replica = app.cluster.replica(follower);
+    replica.backUp();
+    deafen(app);
+    await app.finish(async () => write(app, "last"));
+    // A slot of a lost log may have the same number as one of the new log (M17).
+    const value = await afterBarrier(app, async (context) => {
+      replica.restore();
+      return valueIn(altered(context, { slot: Promise.resolve(slot(1)) }));
+    });
+    expect(value, "[R20] the value after a restart").toBe("last");
   });
 
   it.each(["restart", "wipe", "restore"] as const)("sees the last write after a %s of its replica", async (fault) => {
@@ -152,11 +235,7 @@ describe("[R20] [Z2] a stranger", () => {
     const app = await deployed();
     await app.finish(async () => app.send(home, `DELETE /tokens/${app.token.id}`));
     if (sleeps) await app.sleep(() => 300);
-    const messages: string[] = [];
-    for (const replica of app.cluster.replicas.values()) {
-      const receive = replica.fromClient.bind(replica);
-      replica.fromClient = (message, ...rest) => (messages.push(message), receive(message, ...rest));
-    }
+    const messages = messagesTo(app);
 
     const [before, gateway] = [rowsOf(app), app.newGatewayIn("London")];
     for (const [, call] of [...reads, ...reads])
@@ -164,23 +243,62 @@ describe("[R20] [Z2] a stranger", () => {
     await app.world.run(60_000);
     expect(messages).toEqual([expect.stringContaining('"query":{"type":"position"}')]);
     expect(rowsOf(app) - before).toBe(rows);
+    const listedAt = async ({ memory }: RequestContext) => memory.namespaces.listed.get("default");
+    const heard = await app.finish(async () => app.driver.hear((tell) => gateway.serve(listedAt, tell), 5_000));
+    expect(heard, "[Z18] the listing that a stranger has caused").toMatchObject({ answer: null });
   });
 });
 
-it("[R20] [L37] a named namespace gets an early barrier only from a gateway that knows it", async () => {
-  const app = await deployed();
-  const gateway = app.newGateway();
-  const hasBarrier = async (isKnown: boolean): Promise<unknown> => {
+describe("[R20] an early barrier is requested", () => {
+  type Prepare = (context: RequestContext) => void;
+
+  /** Admits the request at a new gateway, whose memory `prepare` may fill. */
+  async function hasBarrier(app: QuietApp, call: Call, prepare?: Prepare): Promise<unknown> {
+    const { path, ...init } = call;
     const admit = async (arrived: RequestContext): Promise<boolean> => {
-      if (isKnown) arrived.memory.namespaces.listed.set("shop", arrived.now());
-      const request = new Request("http://127.0.0.1/ns/shop/kv/k");
-      const context = await admitToken({ ...arrived, namespace: "shop" }, request, app.token.secret, false);
+      const root = { ...arrived, namespace: path.startsWith("/ns/shop/") ? "shop" : "default" };
+      prepare?.(root);
+      const context = await admitToken(root, new Request(`http://127.0.0.1${path}`, init), app.token.secret, false);
       return context.earlyBarrier !== undefined;
     };
-    await app.world.run(2 * limits.gateway.quietMs);
-    return app.finish(async () => app.driver.hear((tell) => gateway.serve(admit, tell), 5_000));
-  };
-  expect([await hasBarrier(false), await hasBarrier(true)]).toMatchObject([{ answer: false }, { answer: true }]);
+    const gateway = app.newGateway();
+    const heard = await app.finish(async () => app.driver.hear((tell) => gateway.serve(admit, tell), 5_000));
+    return heard?.type === "answer" ? heard.answer : heard;
+  }
+
+  const get = (path: string): Call => ({ method: "GET", path });
+  const batchWith = (headers: Record<string, string>): Call => ({ ...libraryGet, headers });
+
+  it("[L37] in a named namespace only if the gateway knows it, and not as deleted", async () => {
+    const app = await deployed();
+    const call = get("/ns/shop/kv/k");
+    const listed: Prepare = (context) => context.memory.namespaces.listed.set("shop", context.now());
+    const deleted: Prepare = (context) => {
+      listed(context);
+      context.memory.deleted.set(context, "", true);
+    };
+    expect(await hasBarrier(app, call)).toBe(false);
+    expect(await hasBarrier(app, call, listed)).toBe(true);
+    expect(await hasBarrier(app, call, deleted)).toBe(false);
+  });
+
+  it("not if the client may choose its read after the request has arrived", async () => {
+    const app = await deployed();
+    expect(await hasBarrier(app, libraryGet)).toBe(true);
+    const streams = [
+      batchWith({ "transfer-encoding": "chunked" }),
+      get("/pipeline"),
+      { ...libraryGet, path: "/v3/watch" },
+    ];
+    for (const call of streams) expect(await hasBarrier(app, call), `[R20] a barrier for ${call.path}`).toBe(false);
+  });
+
+  it("not for a request that would pay for it without using it", async () => {
+    const app = await deployed();
+    const paths = ["/kv/k?revision=2", "/kv?prefix=k&cursor=c", "/kv/k?consistency=local", "/v1/kv/k?stale", "/watch"];
+    for (const call of [...paths.map(get), batchWith({ "idempotency-key": "a" })])
+      expect.soft(await hasBarrier(app, call), call.path).toBe(false);
+  });
 });
 
 it.each(["Sydney", "Johannesburg"] as const)("[L38] the check of a token from %s is not copied", async (city) => {

@@ -30,6 +30,17 @@ export const earlyBarrier: readonly Twin[] = [
     expected: /\[R20\] the value of a second read/,
   },
   {
+    name: "runs-an-early-barrier-for-a-streamed-body",
+    area,
+    rule: "R20",
+    wrong: "A client streams its read after a write was acknowledged, and gets the old value.",
+    file: "workers/replica-client/waking.ts",
+    find: ' && !headers.has("transfer-encoding")',
+    replace: "",
+    check,
+    expected: /\[R20\] the value for a streamed body/,
+  },
+  {
     name: "names-an-early-barrier-to-any-replica",
     area,
     rule: "R20",
