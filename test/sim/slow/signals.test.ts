@@ -1,16 +1,27 @@
 /** What clients and operators are told while all objects are too slow for a write. */
 import { expect, it } from "vitest";
-import type { HttpAnswer } from "../../support/gateway/http.ts";
+import type { RequestContext } from "../../../workers/context.ts";
+import { answerHttp, type HttpAnswer } from "../../support/gateway/http.ts";
 import { slowCommits } from "../faults/disks.ts";
 import { Deployment, three } from "../gray/deployment.ts";
+
+/** The simulator has no self-tests (G65). Here each one passes, so that only the waiting writes cause a read. */
+const withPassedSelfTests = (context: RequestContext): RequestContext => ({
+  ...context,
+  transport: {
+    call: async (port, ...rest) =>
+      port === "replica-place" ? '{"dataCentre":"local","failsSelfTest":false}' : context.transport.call(port, ...rest),
+  },
+});
 
 /** @returns the text of the response from a gateway that knows nothing yet. */
 async function textOf({ cluster, driver, world }: Deployment, line: string, body?: string): Promise<string> {
   const [method = "", path = ""] = line.split(" ");
   const request = new Request(`http://127.0.0.1${path}`, { method, body: body ?? null });
+  const answer = async (context: RequestContext) => answerHttp(withPassedSelfTests(context), request);
   let text = "";
   driver.begin(async () => {
-    const heard = await driver.hear<HttpAnswer>((tell) => cluster.newGateway("wnam").fetch(request, tell), 15_000);
+    const heard = await driver.hear<HttpAnswer>((tell) => cluster.newGateway("wnam").serve(answer, tell), 15_000);
     if (heard?.type === "answer") ({ text } = heard.answer);
   });
   await world.run(15_100);

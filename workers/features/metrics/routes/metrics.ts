@@ -50,7 +50,9 @@ async function metrics({ request, query, context, env }: Call<typeof metricsRout
     surveyed.then(async (found) => namespaceReasons(context, env, found, suspectedStallWarnings)),
     systemReasons(context, env),
   ]);
-  const families = familiesOf(status, queues, context.clock(), reasons.flat().length > 0, names);
+  // In an idle namespace, only the self-tests show that no replica can serve.
+  const needsOperator = reasons.flat().length > 0 || status.warningDetails.some(({ kind }) => kind === "stalled");
+  const families = familiesOf(status, queues, context.clock(), needsOperator, names);
   const format = formatFor(request.headers.get("accept"));
   const headers = { "content-type": mediaTypes[format], "cache-control": "no-store", vary: "Accept" };
   return answerWith(exposition(families, { namespace: context.namespace }, format), 200, headers);

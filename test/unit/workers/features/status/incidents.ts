@@ -15,8 +15,6 @@ interface Incident {
   readonly isHidden?: true;
   /** True if a scrape notices it only through the check of its API token. */
   readonly needsApiToken?: true;
-  /** True if a scrape misses it, because no replica is behind the votes. */
-  readonly needsRead?: true;
   /** True if `npm test` causes the incident. `test/sim/status/monitor.test.ts` causes the others. */
   readonly isQuick?: true;
 }
@@ -53,10 +51,9 @@ export const incidents: readonly Incident[] = [
   },
   {
     name: "the replicas of one namespace reach no acceptor",
-    cause: (site) => (site.loses = ({ by, to }) => by !== "gateway" && to.namespace === "n"),
-    repair: (site) => (site.loses = () => false),
+    cause: (site) => site.cutOff(({ namespace }) => namespace === "n"),
+    repair: (site) => site.cutOff(() => false),
     reason: /^in n: reads and writes fail, although a majority of the regions answers/,
-    needsRead: true,
   },
   {
     name: "the quota is full",
@@ -177,19 +174,13 @@ export const incidents: readonly Incident[] = [
 ];
 
 /** @param secret null for root. */
-export async function expectVerdict(
-  site: Site,
-  secret: string | null,
-  reason?: RegExp,
-  needsRead = false,
-): Promise<void> {
+export async function expectVerdict(site: Site, secret: string | null, reason?: RegExp): Promise<void> {
   const polled = await site.poll("GET /ns/n/monitor", secret);
   expect(polled.status, polled.text).toBe(reason === undefined ? 200 : 503);
   expect((JSON.parse(polled.text) as { reasons: string[] }).reasons.join("\n")).toMatch(reason ?? /^$/);
   expect(polled.tookMs, "the timeout that the manual advises").toBeLessThan(15_000);
   expect(polled.text, "that command is slow in an outage, and repeats the reason").not.toContain("synod doctor");
   if (secret !== null) expect(polled.text).not.toContain("billing");
-  if (needsRead) return;
 
   const scraped = await site.poll("GET /ns/n/metrics", secret);
   expect(scraped.status).toBe(200);
@@ -205,14 +196,7 @@ async function expectRootIsWarned(site: Site, reason: RegExp): Promise<void> {
   expect(warnings.join("\n")).toMatch(reason);
 }
 
-export async function expectVerdictsOn({
-  cause,
-  repair,
-  reason,
-  isHidden,
-  needsApiToken,
-  needsRead,
-}: Incident): Promise<void> {
+export async function expectVerdictsOn({ cause, repair, reason, isHidden, needsApiToken }: Incident): Promise<void> {
   onTestFinished(digestAtOnce());
   const site = new Site();
   for (const namespace of ["n", "other"]) await site.must(`PUT /ns/${namespace}/kv/a`, "1");
@@ -221,9 +205,9 @@ export async function expectVerdictsOn({
   for (const secret of [tenant, operator]) await expectVerdict(site, secret);
 
   await cause(site);
-  await expectVerdict(site, tenant, isHidden ? undefined : reason, needsRead);
-  await expectVerdict(site, operator, reason, needsRead);
-  if (!needsApiToken) await expectVerdict(site, null, reason, needsRead);
+  await expectVerdict(site, tenant, isHidden ? undefined : reason);
+  await expectVerdict(site, operator, reason);
+  if (!needsApiToken) await expectVerdict(site, null, reason);
   const head = await site.poll("HEAD /ns/n/monitor", operator);
   expect(head).toMatchObject({ status: reason === undefined ? 200 : 503, text: "" });
   if (isHidden && reason !== undefined) await expectRootIsWarned(site, reason);

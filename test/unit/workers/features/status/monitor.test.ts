@@ -58,6 +58,29 @@ it("[G58] the status of an idle namespace costs no round of votes", async () => 
   expect(ports).toEqual([]);
 });
 
+it("[G65] a scrape shows one stalled replica of an idle namespace, which is no outage", async () => {
+  const site = new Site();
+  await site.must("PUT /ns/n/kv/a", "1");
+  site.cutOff(({ namespace, region }) => namespace === "n" && region === "weur");
+  const { text } = await site.poll("GET /ns/n/metrics?service=web", null);
+  expect(text.match(/(?<=^synod_replica_stalled.*region=")\w+(?="\} 1$)/gm)).toEqual(["weur"]);
+  expect(text).toMatch(/^synod_needs_operator\S* 0$.*^synod_names_up\S* 1$/ms);
+});
+
+it("[G73] scrapes of an idle namespace cost no round of votes, also while a region hangs", async () => {
+  const site = new Site();
+  await site.must("PUT /ns/n/services/web/web-1", { address: "127.0.0.1", port: 80, ttl: 3600 });
+  await site.idle(60_000);
+  const ports: string[] = [];
+  site.loses = ({ by, to, port }) => by === "replica" && to.namespace === "n" && ports.push(port) < 0;
+  for (const hanging of ["", ...first]) {
+    site.hang(({ region }) => region === hanging);
+    const { text } = await site.poll("GET /ns/n/metrics?election=e&service=web", null);
+    expect(text, hanging).toMatch(/^synod_election_candidates\S* 0$.*^synod_service_healthy\S* 1$/ms);
+  }
+  expect(ports).toEqual([]);
+});
+
 it("[G58] the monitor stays quiet if only its first read fails", async () => {
   const site = new Site();
   await site.must("PUT /ns/n/kv/a", "1");

@@ -43,6 +43,12 @@ export class Site {
     this.#hangs = hangs;
   }
 
+  /** These replicas answer the gateway, but their own calls fail. */
+  cutOff(isCutOff: (replica: ObjectAddress) => boolean): void {
+    this.loses = ({ by, from, to }) => by !== "gateway" && isCutOff({ ...to, region: from });
+    this.deployment.failsSelfTest = isCutOff;
+  }
+
   /** Lets time pass, after which all objects sleep. */
   async idle(ms: number): Promise<void> {
     const stepMs = 3_000_000;
