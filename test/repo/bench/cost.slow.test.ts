@@ -115,6 +115,8 @@ describe("with three acceptors and three replicas", () => {
 });
 
 it("a scrape initializes no namespace, writes no row, and makes three calls for all queues", async () => {
+  // The first namespace initializes the system namespace, which each scrape looks at.
+  await led("before-the-scrape");
   const unused = await synod.count(async () => new Client(synod.url, "unused").ask("GET", "/metrics"));
   expect([requestsIn(unused), rowsWrittenIn(unused)]).toEqual([33, 0]);
   expect(await new Client(synod.url, "unused").ask("GET", "/metrics")).toContain(

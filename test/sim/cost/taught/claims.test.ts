@@ -23,6 +23,7 @@ it.each([
   ["setInterval(() => publish(), 1000);", true],
   ['synod.work<Order>("payments", pay);', true],
   ['await synod.schedule("a").put({ every: 1 });', true],
+  ['await synod.cached("flags/");', true],
   ["while True:\n    poll()", true],
   ["for (;;) await poll();", true],
   ["ExecStart=synod check --node a", true],

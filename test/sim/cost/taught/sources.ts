@@ -34,7 +34,7 @@ export function textAt(place: Place): string {
 
 /** Each makes requests, or keeps an object awake, although no visitor comes. */
 const signsOfRunning: readonly RegExp[] = [
-  /\.(work|register|watch|mirror|stand|leader|lease|clock|changes)[<(]/,
+  /\.(work|register|watch|mirror|stand|leader|lease|clock|changes|cached)[<(]/,
   /\.schedule\(.*\)\.put\(|\bschedules: |"crons": \["|\bscheduled\b *[:(]/,
   /\b(setInterval|setAlarm)\(|\bwait: Infinity|\bmaxAge\b/,
   /\bfor \(; ?;|\bwhile \(|^\s*while .*[:;]|\bfor \{$|\bserve_forever\b/m,

@@ -51,6 +51,18 @@ it("[G73] one local call finds the dead names, and its work does not grow with o
   expect(await examinedBeside(12)).toBe(await examinedBeside(2));
 });
 
+it("[G73] the most advanced replica answers, and not the nearest one", async () => {
+  const { context } = await storeWith("a");
+  const asked: string[] = [];
+  const call: typeof context.transport.call = async (port, address, ...rest) => {
+    asked.push(address.region);
+    return context.transport.call(port, address, ...rest);
+  };
+  const replicas = [...status.replicas, ...statusWith({ region: "weur", applied: 2 }).replicas];
+  await scrapeNames({ ...context, transport: { call } }, { ...status, replicas }, names);
+  expect(asked).toEqual(["weur"]);
+});
+
 it("[G73] a name whose read fails does not look dead, and hides no other", async () => {
   const store = await storeWith("a");
   let reads = 0;
