@@ -6,8 +6,8 @@ import { mainJobs, silenceSeconds, type Measurement, type Sample } from "./measu
 /** The simulated times of the manual's page on performance, for a caller in the leader's region, in ms. */
 export const simulatedMs = {
   start: 300,
-  warm: { proposal: 119, lookup: 94, time: 0 },
-  cold: { proposal: 500, lookup: 472, time: 388 },
+  warm: { proposal: 144, lookup: 113, time: 0 },
+  cold: { proposal: 548, lookup: 420, time: 382 },
 } as const;
 
 export interface Figure {
