@@ -3,6 +3,7 @@
  * writes, and its storage may be the cause. So the counts are kept in the isolate, and end with it.
  */
 import type { ObjectKind } from "./port.ts";
+import { isResetByTest } from "./refused-calls.ts";
 
 export interface Restarts {
   readonly count: number;
@@ -22,6 +23,9 @@ export function restartObject(
   error: unknown,
   row?: object,
 ): void {
+  // A call can still reach the instance that a test has ended. The next call starts a new one anyway.
+  if (isResetByTest(error)) return;
+
   const id = ctx.id.toString();
   const count = (restarts.get(id)?.count ?? 0) + 1;
   restarts.set(id, { count, event, at: Date.now() });
