@@ -23,15 +23,15 @@ export function restartObject(
   error: unknown,
   row?: object,
 ): void {
-  // A call can still reach the instance that a test has ended. The next call starts a new one anyway.
-  if (isResetByTest(error)) return;
+  // An event can still reach the instance that a test has ended. That is no restart, but its code must stop too.
+  if (!isResetByTest(error)) {
+    const id = ctx.id.toString();
+    const count = (restarts.get(id)?.count ?? 0) + 1;
+    restarts.set(id, { count, event, at: Date.now() });
 
-  const id = ctx.id.toString();
-  const count = (restarts.get(id)?.count ?? 0) + 1;
-  restarts.set(id, { count, event, at: Date.now() });
-
-  const line = { message: `${kind} stops`, event, object: ctx.id.name, count, row, error: String(error) };
-  console.error(JSON.stringify(line));
+    const line = { message: `${kind} stops`, event, object: ctx.id.name, count, row, error: String(error) };
+    console.error(JSON.stringify(line));
+  }
   ctx.abort(`the ${kind} starts again from its storage (${event})`);
 }
 
