@@ -1,4 +1,5 @@
 /** `npm run bench -- capacity`: what one namespace takes in a model of Cloudflare, in the simulator's virtual time. */
+import { usualCommitMs } from "../test/sim/gray/deployment.ts";
 import { runLoad, type Load, type LoadResult } from "../test/sim/overload/load.ts";
 import { digestAtOnce } from "../test/support/gateway/http.ts";
 import { median } from "../test/support/measuring/report.ts";
@@ -43,9 +44,9 @@ async function measure({ rounds, isQuick, text }: Run<"only">): Promise<Report> 
     if (!name.includes(text("only") ?? "")) continue;
     progress(name);
 
+    const modelled: Load = { ...load, commitMs: usualCommitMs, ...(isQuick && { scale: 100 }) };
     const results: LoadResult[] = [];
-    for (let seed = 1; seed <= rounds; seed += 1)
-      results.push(await runLoad(isQuick ? { ...load, scale: 100 } : load, seed));
+    for (let seed = 1; seed <= rounds; seed += 1) results.push(await runLoad(modelled, seed));
 
     const goodput = median(results.map((one) => 100 * one.goodput));
     const failed = median(results.map((one) => 100 * one.failedShare));
@@ -58,6 +59,7 @@ async function measure({ rounds, isQuick, text }: Run<"only">): Promise<Report> 
 await runBenchmark({
   name: "capacity",
   method: `Simulated: each object takes 1,000 calls a second, and further calls wait in a queue without an end.
+A write to disk takes ${usualCommitMs} ms on average.
 Calls begin at a fixed rate for 60 s. A pause stops all objects, 10 s after the start. Clients retry for 15 s.
 Goodput is the successes in the second half, divided by the calls that begin in it. A backlog can lift it above 100 %.
 A run is to scale: it has a 20th or a 40th of the calls and gateways, and its objects are as much slower.

@@ -1,5 +1,6 @@
 /** `npm run bench -- cold`: single requests of a quiet app, far cities and sales, in the simulator's virtual time. */
-import { calls, home, QuietApp, usualCommitMs, type Call } from "../test/sim/gray/quiet-app.ts";
+import { usualCommitMs } from "../test/sim/gray/deployment.ts";
+import { calls, home, QuietApp, type Call } from "../test/sim/gray/quiet-app.ts";
 import { digestAtOnce } from "../test/support/gateway/http.ts";
 import { median } from "../test/support/measuring/report.ts";
 import {

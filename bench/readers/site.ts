@@ -4,7 +4,7 @@ import { limits } from "../../src/support/limits.ts";
 import { MemoryBudget } from "../../src/support/memory/memory-budget.ts";
 import { ClientProcess } from "../../test/sim/library/client-process.ts";
 import { useVirtualGlobals } from "../../test/sim/library/globals.ts";
-import { Deployment } from "../../test/sim/gray/deployment.ts";
+import { Deployment, usualCommitMs } from "../../test/sim/gray/deployment.ts";
 import type { GatewayNode } from "../../test/sim/nodes/gateway-node.ts";
 import type { World } from "../../test/sim/world.ts";
 import { digestAtOnce, responseTo } from "../../test/support/gateway/http.ts";
@@ -30,7 +30,6 @@ export interface Client {
 const region = "wnam";
 export const url = "http://127.0.0.1";
 const latencyMs = 10;
-const confirmMs = 20;
 /** A case that takes longer is unfinished. */
 const caseMs = 300_000;
 const decoder = new TextDecoder();
@@ -51,7 +50,7 @@ export class Site {
 
   constructor() {
     const tuning = { memory: this.budget.share("replica", 0), restMs: limits.store.restMs };
-    const { world, cluster } = new Deployment([region], 1, confirmMs, tuning);
+    const { world, cluster } = new Deployment([region], 1, usualCommitMs, tuning);
     this.#world = world;
     this.#gateway = cluster.gateway(region);
     this.#process = new ClientProcess(world, "clients", new RandomStream(1));

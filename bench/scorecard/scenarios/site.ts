@@ -1,5 +1,5 @@
 /** A deployment under steady traffic, and the scenario that measures it. */
-import { Deployment, type Layout } from "../../../test/sim/gray/deployment.ts";
+import { Deployment, testedCommitMs, type Layout } from "../../../test/sim/gray/deployment.ts";
 import type { Call } from "../../../test/sim/gray/quiet-app.ts";
 import type { GatewayNode } from "../../../test/sim/nodes/gateway-node.ts";
 import { hubOf } from "../../../test/support/cities.ts";
@@ -25,7 +25,7 @@ export class Site extends Deployment {
 
   /** The first write has made `leader` lead. Links have some jitter. */
   static async deployed(seed: number, options: SiteOptions = {}): Promise<Site> {
-    const { layout = "cities", leader = "wnam", hasNewGateways = false, commitMs = 20 } = options;
+    const { layout = "cities", leader = "wnam", hasNewGateways = false, commitMs = testedCommitMs } = options;
     const site = new Site(layout, seed, commitMs);
     site.noiseMs = () => site.world.between(0, commitMs / 5);
     // These two layouts do not have the round trips of cities.

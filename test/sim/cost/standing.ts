@@ -11,7 +11,7 @@ import { systemContext } from "../../../workers/replica-client/system.ts";
 import { awakeMonthGbSeconds, monthlyBill, prices } from "../../support/cost/prices.ts";
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { Bucket, SynchronousGzip } from "../backups/bucket.ts";
-import { three } from "../gray/deployment.ts";
+import { three, usualCommitMs } from "../gray/deployment.ts";
 import { replace, useVirtualGlobals } from "../library/globals.ts";
 import { home, MeteredDeployment, type Gateways, type Program } from "./deployment.ts";
 
@@ -256,7 +256,7 @@ export async function withDeployment<Result>(
     replace(console, "log", () => undefined),
   ];
   try {
-    const deployment = await MeteredDeployment.create();
+    const deployment = await MeteredDeployment.create(1, usualCommitMs);
     restorers.push(useVirtualGlobals((error) => deployment.world.fail(error)));
     return await work(deployment);
   } finally {

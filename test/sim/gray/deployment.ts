@@ -22,6 +22,11 @@ type RoundTrips = Readonly<Record<string, number>>;
 export type Layout = string | readonly string[];
 export const three = ["wnam", "enam", "weur"];
 
+/** The mean time until a write is durable, for published figures, in ms. Users of Cloudflare report about 38. */
+export const usualCommitMs = 40;
+/** The scorecard, and the bounds in tests of behaviour, are for this time. No published figure may rest on it. */
+export const testedCommitMs = 20;
+
 /** The regions with the round trips of `cities.ts`, so that they agree with those of gateways in cities. */
 function amongCities(regions: readonly string[]): readonly [readonly string[], RoundTrips] {
   const pairs = regions.flatMap((from) =>

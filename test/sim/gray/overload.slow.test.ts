@@ -4,6 +4,7 @@ import { SynodError, type Decision, type Synod } from "../../../src/client/index
 import { digestAtOnce } from "../../support/gateway/http.ts";
 import { useVirtualGlobals } from "../library/globals.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
+import { usualCommitMs } from "./deployment.ts";
 import { startProgram } from "./library.ts";
 import { home } from "./quiet-app.ts";
 import { deployForSale, runVisits, type Sale } from "./sale.ts";
@@ -22,7 +23,7 @@ async function sellWithLibrary(
   { visitors, isLocal, timeout, saleSeed }: LibrarySale,
   decide: (synod: Synod, visitor: string) => Promise<Decision>,
 ): Promise<{ readonly decisions: readonly Decision[]; readonly retries: number }> {
-  const app = await deployForSale(scale, saleSeed);
+  const app = await deployForSale(scale, saleSeed, usualCommitMs);
   onTestFinished(useVirtualGlobals((error) => app.world.fail(error)));
   const token = isLocal ? undefined : app.token.secret;
   const visit = async (gateway: GatewayNode, seed: number): Promise<Decision> =>

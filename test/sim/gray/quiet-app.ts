@@ -8,13 +8,9 @@ import { withToken, type HttpAnswer } from "../../support/gateway/http.ts";
 import { Cluster } from "../cluster.ts";
 import { putToSleep } from "../faults/sleep.ts";
 import type { GatewayNode } from "../nodes/gateway-node.ts";
-import { Deployment, type Layout } from "./deployment.ts";
+import { Deployment, testedCommitMs, type Layout } from "./deployment.ts";
 
 export const home = "enam";
-/** The mean time until a write is durable, for published figures, in ms. Users of Cloudflare report about 38. */
-export const usualCommitMs = 40;
-/** The bounds in the tests are for this time. */
-const testedCommitMs = 20;
 /** After this time, the last alarm that follows a use has rung. */
 const restMs = 400_000;
 

@@ -27,6 +27,8 @@ export interface Load {
   /** How long calls begin. The second half is measured. */
   readonly forMs?: number;
   readonly scale?: number;
+  /** The mean time until a write is durable. */
+  readonly commitMs?: number;
 }
 
 export interface LoadResult {
@@ -55,7 +57,7 @@ function gatewaysOf(app: QuietApp, count: number | "new", scale: number): () => 
 /** @throws {Error} if a client was told something untrue, or if an acknowledged write is lost. */
 export async function runLoad(load: Load, seed = 1): Promise<LoadResult> {
   const { kind, perSecond, pauseMs = 0, stallShare = 0, hasToken = false, forMs = 60_000, scale = 20 } = load;
-  const app = await deployForSale(scale, seed);
+  const app = await deployForSale(scale, seed, load.commitMs);
   const { world, driver } = app;
   const { queues } = app.cluster;
   const gateway = gatewaysOf(app, load.gateways, scale);

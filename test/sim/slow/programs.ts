@@ -4,7 +4,7 @@
  * The caller must use `digestAtOnce`.
  */
 import type { Synod } from "../../../src/client/index.ts";
-import { three } from "../gray/deployment.ts";
+import { three, usualCommitMs } from "../gray/deployment.ts";
 import { startProgram } from "../gray/library.ts";
 import { QuietApp } from "../gray/quiet-app.ts";
 import { useVirtualGlobals } from "../library/globals.ts";
@@ -147,7 +147,7 @@ export async function observe(
   beginFault: (app: QuietApp) => void,
   { seed = 1, hasNewGateways = false }: Conditions = {},
 ): Promise<Observations> {
-  const app = await QuietApp.deployed(seed);
+  const app = await QuietApp.deployed(seed, "atlantic", usualCommitMs);
   const { world } = app;
   const restoreGlobals = useVirtualGlobals((error) => world.fail(error));
   try {
