@@ -44,7 +44,7 @@ export default {
   fetch(request: Request, env: Bindings, execution: ExecutionContext): Promise<Response> | Response {
     // The scheduler makes one request wait until another lets it start, which not every runtime allows.
     if (!canShareWork(env)) return respond(request, env, execution, handleRequest);
-    return scheduleFairly(request, env, execution, { secretOf, kindOf }, (verdict) => {
+    return scheduleFairly(request, execution, { secretOf, kindOf }, (verdict) => {
       const answer = verdict.type === "start" ? handleRequest : () => refusal(request, verdict.retryAfterSeconds);
       return respond(request, env, execution, answer);
     });

@@ -9,6 +9,7 @@
  */
 import { RpcTarget } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
+import type { PeerProcess } from "./crowded-calls.ts";
 import { objectName, type ObjectAddress, type OnAlive, type Port } from "./port.ts";
 
 type Handler = (message: string) => string | Promise<string>;
@@ -37,7 +38,7 @@ export class Connection extends RpcTarget {
   }
 }
 
-export interface PeerEntrypoint {
+export interface PeerEntrypoint extends PeerProcess {
   call(secret: string, port: Port, address: ObjectAddress, message: string, onAlive?: OnAlive): Promise<string>;
   /** The connection can be used without awaiting it: the runtime sends its calls right after the call of `open`. */
   open(secret: string, port: Port, address: ObjectAddress): OpenConnection;

@@ -1,12 +1,13 @@
 /**
  * The entrypoint of a region's process in a self-hosted cluster. Other processes call the objects of this process
- * through it, with the cluster's secret. It accepts the runtime's remote calls on its own socket, and no HTTP. Without
- * a secret it refuses all calls.
+ * through it, with the cluster's secret. It has a socket of its own, for remote calls and for those of
+ * `crowded-calls.ts`. Without a secret it refuses all calls.
  */
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
 import { isPlan } from "../../src/paxos/membership.ts";
 import type { ObjectAddress, OnAlive, Port } from "./port.ts";
+import { answerOverHttp } from "./crowded-calls.ts";
 import { callerOf } from "./keep-alive.ts";
 import { isPort, openHere, passOnCall } from "./transport.ts";
 import { configOf, isLocationHint } from "../config.ts";
@@ -35,8 +36,8 @@ export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
     return openHere(callerOf(this.env, this.ctx), target.port, target.address);
   }
 
-  override fetch(): Response {
-    return new Response("this entrypoint does not accept HTTP", { status: 404 });
+  override async fetch(request: Request): Promise<Response> {
+    return answerOverHttp(request, async (...call) => this.call(...call));
   }
 }
 

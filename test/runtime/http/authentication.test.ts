@@ -146,8 +146,8 @@ describe("the internal entrypoint", () => {
     await expect(entrypoint().open("s3", "client", here)).rejects.toThrow("no connections to client");
   });
 
-  it("knows no HTTP", async () => {
-    expect(entrypoint().fetch().status).toBe(404);
+  it("serves no route of the API", async () => {
+    expect((await entrypoint().fetch(new Request("http://synod/kv/a"))).status).toBe(404);
   });
 });
 

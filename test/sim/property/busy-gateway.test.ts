@@ -104,7 +104,6 @@ class Gateway {
     const entrant: Entrant = {
       client: attempt.client,
       arrivedAt: this.#now,
-      isInCluster: this.#load.remote !== undefined,
       kind: () => (attempt.client === "quiet" ? "leases" : "decisions"),
       now: () => this.#now,
       after: (ms, then) => this.#timers.add(this.#now + ms, then),

@@ -26,6 +26,10 @@ export class FairScheduler {
   readonly #counted = new WeakMap<object, Entrant>();
   readonly activity = new Activity();
 
+  get isBusy(): boolean {
+    return this.#turns.isBusy;
+  }
+
   /** Whether any client other than `name` has been active recently. */
   isShared(name: string, now: number): boolean {
     return now < this.activity.lastAt(name) + limits.gateway.activeClientMs;

@@ -2,8 +2,8 @@
  * Decides when each request of a gateway starts (SPEC G70). Called by `fair-scheduler.ts`. Time and timers are inputs.
  *
  * In each turn of its event loop, the runtime reads all requests that have arrived. A call to an object needs several
- * turns. A call to another process leaves only when the loop has nothing else to do. If a crowd started at once, or were
- * refused at once, each turn would take seconds, and all calls would time out at idle objects.
+ * turns. If a crowd started at once, or were refused at once, each turn would take seconds, and all calls would time out
+ * at idle objects.
  *
  * So while many requests are open, each turn starts and refuses only a few. The others wait in queues, which take turns.
  * The turns of an idle thread are short, so waits, watches and calls to a distant leader hardly delay other requests.
@@ -16,8 +16,6 @@ import { start, WaitingQueue, type Verdict } from "./waiting-queue.ts";
 export interface Entrant {
   readonly client: string;
   readonly arrivedAt: number;
-  /** Whether this gateway is one of a cluster's processes. */
-  readonly isInCluster: boolean;
   /** Requests of different kinds wait in different queues. Called only while the gateway is busy. */
   kind(): string;
   now(): number;
@@ -32,8 +30,6 @@ export class Turns {
   #open = { since: -Infinity, count: 0 };
   readonly #backlog = new Backlog();
   #turn = 0;
-  /** How many requests the current turn may start. */
-  #places: number = limits.gateway.startsPerTurn;
   /** The requests that have started since the last turn's timer: all, and those of each client that has rivals. */
   #started = 0;
   readonly #startedBy = new Map<string, number>();
@@ -57,7 +53,7 @@ export class Turns {
     if (this.#takePlace(entrant, now)) {
       // The counts include earlier turns until a timer has run. So that timer is set before a request has to wait.
       const usedUpShare = this.#startedBy.get(entrant.client) === limits.gateway.requestsPerTurn;
-      const usedUpHalf = this.isBusy && 2 * this.#started >= this.#places;
+      const usedUpHalf = this.isBusy && 2 * this.#started >= limits.gateway.startsPerTurn;
       if (usedUpShare || usedUpHalf) this.#setTimer(entrant, now);
       return start;
     }
@@ -93,7 +89,7 @@ export class Turns {
   }
 
   get #isTurnFull(): boolean {
-    return this.isBusy && this.#started >= this.#places;
+    return this.isBusy && this.#started >= limits.gateway.startsPerTurn;
   }
 
   /** Counts a start of this request's client in the current turn. @returns false if the turn has no place for it. */
@@ -145,9 +141,7 @@ export class Turns {
     entrant.after(0, () => {
       // If several timers were set in one turn, the first begins the next.
       if (turn === this.#turn) {
-        // In one process no call waits for an idle loop. A pause would only delay the refusals until their clients reconnect.
-        const mustPause = entrant.isInCluster && entrant.now() - now >= limits.gateway.longTurnMs;
-        this.#beginTurn(entrant.now(), mustPause);
+        this.#beginTurn(entrant.now());
         if (this.#started === 0 && this.#queues.size > 0) this.#wakeWhenLate(entrant, entrant.now());
       }
       resolve();
@@ -168,21 +162,20 @@ export class Turns {
     });
   }
 
-  /** @param mustPause a loop that stays busy runs timers too. It must first finish its work, so that calls can leave. */
-  #beginTurn(now: number, mustPause: boolean): void {
-    this.#places = mustPause ? limits.gateway.startsAfterLongTurn : limits.gateway.startsPerTurn;
+  #beginTurn(now: number): void {
     this.#turn += 1;
     this.#timerSetAt = -Infinity;
     this.#started = 0;
     this.#startedBy.clear();
     this.#backlog.forgetLate(now);
 
-    this.#refuseOverdue(now, mustPause ? 1 : limits.gateway.refusalsPerTurn);
+    this.#refuseOverdue(now);
     this.#startWaiting(now);
   }
 
   /** A refusal costs half of a success. Early ones and their retries would fill the thread, so each comes late. */
-  #refuseOverdue(now: number, most: number): void {
+  #refuseOverdue(now: number): void {
+    const most = limits.gateway.refusalsPerTurn;
     let refused = 0;
     for (const [name, queue] of this.#queues) {
       while (refused < most && queue.refuseOverdue(now)) refused += 1;

@@ -6,8 +6,7 @@ import type { Entrant } from "../../../../workers/http/permissions/turns.ts";
 import type { Verdict } from "../../../../workers/http/permissions/waiting-queue.ts";
 
 const { requestsPerTurn, busyRequests, startsPerTurn, newestFirstMs, startWaitMs, turnWaitMs } = limits.gateway;
-const { backlogRequests, floodRequests, longTurnMs, refusalsPerTurn, refusedByMs, startsAfterLongTurn } =
-  limits.gateway;
+const { backlogRequests, floodRequests, refusalsPerTurn, refusedByMs } = limits.gateway;
 /** Each timer with its length. */
 const timers = new Map<() => void, number>();
 let queue: FairScheduler;
@@ -21,14 +20,13 @@ let retryAfterSeconds: number[];
 /** If set, each request that starts waits in a lane whose quickest call took this time. */
 let laneMs: number | null;
 let leaveLane: (() => void)[];
-let isInCluster: boolean;
 
 beforeEach(() => {
   timers.clear();
   responses = Promise.withResolvers();
   queue = new FairScheduler();
   [now, started, refused, retryAfterSeconds] = [0, [], [], []];
-  [laneMs, leaveLane, isInCluster] = [null, [], true];
+  [laneMs, leaveLane] = [null, []];
 });
 
 function after(ms: number, then: () => void): () => void {
@@ -38,7 +36,7 @@ function after(ms: number, then: () => void): () => void {
 
 /** @returns a function that gives the request's verdict so far. */
 function send(given: Partial<Entrant>, then?: (verdict: Verdict) => void, bodyBytes = 0): () => string {
-  const usual = { client: "greedy", isInCluster, kind: () => "puts", afterwards: () => undefined };
+  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
   let state = "wait";
   const entrant = { ...usual, arrivedAt: now, now: () => now, after, ...given };
   void queue.schedule(entrant, entrant, bodyBytes, async (verdict) => {
@@ -127,47 +125,23 @@ it("[G70] starts some requests in each turn beside open ones, and forgets those 
 });
 
 it("[G70] serves the newest request of a queue that is far behind, and refuses those whose time is up", async () => {
-  flood(busyRequests + startsAfterLongTurn + 2);
+  flood(busyRequests + startsPerTurn + 2);
   now = newestFirstMs;
   await nextTurn();
-  expect(started[busyRequests]).toBe(busyRequests + startsAfterLongTurn + 1);
+  expect(started[busyRequests]).toBe(busyRequests + startsPerTurn + 1);
   now = startWaitMs;
   await allTurns();
   expect(refused).toEqual([busyRequests, busyRequests + 1]);
-  expect([started.length, timers.size]).toEqual([busyRequests + startsAfterLongTurn, 0]);
+  expect([started.length, timers.size]).toEqual([busyRequests + startsPerTurn, 0]);
 });
 
-it("[G70] refuses only some requests in a turn, and only one after a long turn", async () => {
+it("[G70] refuses only some requests in a turn", async () => {
   flood(busyRequests + 3 * refusalsPerTurn);
   now = startWaitMs;
-  const refusedAfter = async (turnMs: number): Promise<number> => {
-    now += turnMs;
-    await nextTurn();
-    return refused.length;
-  };
-  const counts = [await refusedAfter(0), await refusedAfter(longTurnMs - 1), await refusedAfter(longTurnMs)];
-  expect(counts).toEqual([1, 1 + refusalsPerTurn, 2 + refusalsPerTurn]);
+  await nextTurn();
+  expect(refused).toHaveLength(refusalsPerTurn);
   await allTurns();
   expect([started.length, refused.length, timers.size]).toEqual([busyRequests, 3 * refusalsPerTurn, 0]);
-});
-
-it("[G70] starts fewer requests after a long turn", async () => {
-  flood(busyRequests + 2 * startsPerTurn);
-  now = longTurnMs;
-  await nextTurn();
-  expect(started).toHaveLength(busyRequests + startsAfterLongTurn);
-  await nextTurn();
-  expect(started).toHaveLength(busyRequests + startsAfterLongTurn + startsPerTurn);
-});
-
-it("[G70] does not pause after a long turn outside a cluster", async () => {
-  isInCluster = false;
-  flood(busyRequests + 3 * refusalsPerTurn);
-  now = longTurnMs;
-  await nextTurn();
-  now = startWaitMs;
-  await nextTurn();
-  expect([started.length, refused.length]).toEqual([busyRequests + startsPerTurn, refusalsPerTurn]);
 });
 
 it("[G70] is not busy after the requests' own timers have refused a queue", async () => {
@@ -245,7 +219,7 @@ it("[G70] starts a waiting request of another kind behind a kind that is held", 
 /** Starts a request in a busy gateway. @returns what names it in `enterLane`. */
 async function startCounted(): Promise<object> {
   const request = {};
-  const usual = { client: "greedy", isInCluster, kind: () => "puts", afterwards: () => undefined };
+  const usual = { client: "greedy", kind: () => "puts", afterwards: () => undefined };
   void queue.schedule(request, { ...usual, arrivedAt: now, now: () => now, after }, 0, async () => responses.promise);
   await allTurns();
   return request;
