@@ -38,7 +38,7 @@ const parts = [
 /** These flags keep the whole run at little more than an hour. */
 const fullFlags: Readonly<Record<string, readonly string[]>> = {
   outage: ["--rounds", String(outageRounds), "--seconds", "4"],
-  overload: ["--rounds", "1"],
+  overload: ["--calls", "proposals"],
   growth: ["--keys", "250000"],
   backup: ["--keys", "250000"],
   fleet: ["--instances", "1000", "--minutes", "1"],
