@@ -5,12 +5,22 @@ export class Hash {
 
   /** Adds parts to the hash, with their lengths and types, so that `("ab", "c")` differs from `("a", "bc")`. */
   add(...parts: readonly (string | number)[]): void {
-    this.#word(parts.length);
+    // Local variables are faster, because the engine stores 32-bit numbers in fields as floating point.
+    let low = nextLow(this.#low, parts.length);
+    let high = nextHigh(this.#high, parts.length);
     for (const part of parts) {
-      const text = String(part);
-      this.#word(typeof part === "string" ? text.length : -text.length);
-      this.#text(text);
+      const text = typeof part === "string" ? part : String(part);
+      const length = typeof part === "string" ? text.length : -text.length;
+      low = nextLow(low, length);
+      high = nextHigh(high, length);
+      for (let at = 0; at < text.length; at += 1) {
+        const word = text.charCodeAt(at);
+        low = nextLow(low, word);
+        high = nextHigh(high, word);
+      }
     }
+    this.#low = low;
+    this.#high = high;
   }
 
   hex(): string {
@@ -26,28 +36,11 @@ export class Hash {
   short(): number {
     return this.#low ^ (this.#high >>> 15);
   }
-
-  #word(word: number): void {
-    this.#low = nextLow(this.#low, word);
-    this.#high = nextHigh(this.#high, word);
-  }
-
-  /** Uses local variables for speed, because the engine stores 32-bit numbers in fields as floating point. */
-  #text(text: string): void {
-    let low = this.#low | 0;
-    let high = this.#high | 0;
-    for (let at = 0; at < text.length; at += 1) {
-      const word = text.charCodeAt(at);
-      low = nextLow(low, word);
-      high = nextHigh(high, word);
-    }
-    this.#low = low;
-    this.#high = high;
-  }
 }
 
-/** Two halves, because the engine is slow to print a number above 2^31. */
+const hexOfByte = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+/** Uses a table, because `toString(16)` is slow, and a list of decisions needs a checksum for each row. */
 const hexOf = (word: number): string =>
-  (0x10000 | (word >>> 16)).toString(16).slice(1) + (0x10000 | (word & 0xffff)).toString(16).slice(1);
+  `${hexOfByte[word >>> 24]}${hexOfByte[(word >>> 16) & 255]}${hexOfByte[(word >>> 8) & 255]}${hexOfByte[word & 255]}`;
 const nextLow = (low: number, word: number): number => Math.imul(low ^ word, 0x01000193);
 const nextHigh = (high: number, word: number): number => Math.imul(high ^ word, 0x5f356495) ^ (high >>> 16);

@@ -125,8 +125,9 @@ function voteIn(subject: Subject, row: SqlRow, ballots?: BundleBallots): Vote {
   const text = textIn(row, "ballot");
   const value = textIn(row, "value");
   if (row["place"] === null) return checkedVote(subject, slot(1), unpackBallot(text), value);
-  const ballot = ballots?.get(text) ?? unpackBallot(text);
-  ballots?.set(text, ballot);
+  const known = ballots?.get(text);
+  const ballot = known ?? unpackBallot(text);
+  if (known === undefined) ballots?.set(text, ballot);
   return bundledVote(subject, ballot, value);
 }
 
