@@ -11,8 +11,8 @@ export const leaks: readonly Twin[] = [
     rule: "Z26",
     wrong: "A list of decisions checks the permission for its prefix, and then ignores that prefix.",
     file: "workers/features/decisions/reading/listing.ts",
-    find: "justBefore(prefix), prefix, mostRows",
-    replace: 'justBefore(""), "", mostRows',
+    find: "justBefore(prefix), prefix, rows",
+    replace: 'justBefore(""), "", rows',
     expected: /\[Z26\] the responses to listDecisions differ/,
   },
   {

@@ -54,3 +54,10 @@ it("[P12] one page has the votes of groups with different ballots", async () => 
   await decideEach(gateway, later);
   expect(await firstPage(gateway)).toEqual([...earlier, ...later]);
 });
+
+it("[P12] a page has as many decisions as the client asks for", async () => {
+  const { gateway } = await warmed();
+  const groups = ["a", "b", "c", "d", "e", "f"].map((prefix) => idsOf(200, prefix));
+  for (const ids of groups) await decideEach(gateway, ids);
+  expect(await firstPage(gateway)).toEqual(groups.flat().slice(0, 1000));
+});
