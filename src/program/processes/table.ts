@@ -20,7 +20,7 @@ export const runningProcesses = (): readonly ProcessEntry[] | undefined => (hasP
 
 function fromProc(): readonly ProcessEntry[] | undefined {
   const entries: ProcessEntry[] = [];
-  const seen = new Set<string>();
+  const seen = new Set(kernelThreads());
   // A listed process can start another one and end before its entry is read. The next pass finds the new one.
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const names = unlessFailed(() => readdirSync("/proc"))?.filter((one) => /^\d+$/.test(one) && !seen.has(one));
@@ -33,6 +33,16 @@ function fromProc(): readonly ProcessEntry[] | undefined {
     }
   }
   return entries;
+}
+
+/**
+ * The ids of the kernel's threads, which are often most of `/proc`. A listing skips them, because it delays each release
+ * of a lock. They are the children of process 2. In a container that is an ordinary process, so no id is skipped.
+ */
+function kernelThreads(): readonly string[] {
+  // A kernel thread does not count as running. Neither does a zombie, but that has no children.
+  if (statOf(2)?.isRunning !== false) return [];
+  return unlessFailed(() => readFileSync("/proc/2/task/2/children", "utf8").split(" ")) ?? [];
 }
 
 /** @param pid lists only this process, even if it is a zombie. */
