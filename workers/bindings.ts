@@ -19,7 +19,7 @@ export interface Bindings extends Variables {
    * wait for a promise that another one settles, and each request calls its replica separately.
    */
   readonly SYNOD_GATHER?: string;
-  /** "false" on local servers: the WebSockets of watches keep their replica awake (`objects/replica/awake-socket.ts`). */
+  /** "false" on local servers: the WebSockets of watches keep their replica awake (`objects/replica/watches/awake-socket.ts`). */
   readonly SYNOD_HIBERNATE?: string;
   /** The root token, which may do everything. */
   readonly SYNOD_TOKEN?: string;

@@ -19,7 +19,7 @@ import { withCors } from "./http/permissions/cors.ts";
 import { withBodyBudget, type BodyContext } from "./http/bodies/large-bodies.ts";
 import { drainUnreadBody } from "./http/bodies/unread-body.ts";
 import { partsOf } from "./http/routing/paths.ts";
-import { isolateMemory } from "./replica-client/memory.ts";
+import { isolateMemory } from "./isolate/memory.ts";
 import { refusal } from "./gateway/error-response.ts";
 import { scheduled } from "./gateway/scheduled.ts";
 import { trafficOf } from "./gateway/traffic.ts";
@@ -32,7 +32,7 @@ export { Replica } from "./objects/replica.ts";
 
 // In a self-hosted cluster, each region is a process. The other processes call its objects through this entrypoint.
 // Their configuration knows it by the name `Door` (`src/launcher/cluster.ts`).
-export { RegionEntrypoint as Door } from "./adapters/region-entrypoint.ts";
+export { RegionEntrypoint as Door } from "./gateway/region-entrypoint.ts";
 
 const handleRequest = createHandler(
   (request, env, execution) => authenticate(request, env, execution, contextOf),

@@ -14,7 +14,7 @@ import { batchText } from "../../test/support/batch-text.ts";
 import { NodeSql } from "../../test/support/node-sql.ts";
 import type { StoredIdentity } from "../../src/paxos/identity.ts";
 import { ballot } from "../../src/paxos/ballot.ts";
-import { AcceptorStorage } from "../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import type { Fixture, Growth } from "./runtime.ts";
 
 function open(path: string): NodeSql {

@@ -10,7 +10,7 @@ import type { World } from "../../test/sim/world.ts";
 import { digestAtOnce, responseTo } from "../../test/support/gateway/http.ts";
 import { RandomStream } from "../../test/support/random-stream.ts";
 import type { RequestContext } from "../../workers/context.ts";
-import { Memory } from "../../workers/replica-client/memory.ts";
+import { Memory } from "../../workers/isolate/memory.ts";
 
 export interface Tally {
   connections: number;

@@ -1,6 +1,6 @@
 /** Builds a request context with a transport that the test controls. */
 import { env } from "cloudflare:workers";
-import { Memory } from "../../workers/replica-client/memory.ts";
+import { Memory } from "../../workers/isolate/memory.ts";
 import { contextOf } from "../../workers/arrival.ts";
 import type { RequestContext } from "../../workers/context.ts";
 import type { Transport } from "../../workers/adapters/port.ts";

@@ -7,7 +7,7 @@ import { unshared } from "../../src/support/memory/memory-budget.ts";
 import { callOverHttp, needsHttp, noteBusyGateway, type PeerProcess } from "../../workers/adapters/crowded-calls.ts";
 import { callerOf } from "../../workers/adapters/keep-alive.ts";
 import type { OnAlive } from "../../workers/adapters/port.ts";
-import { RegionEntrypoint } from "../../workers/adapters/region-entrypoint.ts";
+import { RegionEntrypoint } from "../../workers/gateway/region-entrypoint.ts";
 import { requestTimer } from "../../workers/adapters/timers.ts";
 import { transportOf, transportOfObject } from "../../workers/adapters/transport.ts";
 import { scheduleFairly } from "../../workers/arrival.ts";

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { limits } from "../../src/support/limits.ts";
 import { unshared } from "../../src/support/memory/memory-budget.ts";
 import { callerOf } from "../../workers/adapters/keep-alive.ts";
-import { RegionEntrypoint } from "../../workers/adapters/region-entrypoint.ts";
+import { RegionEntrypoint } from "../../workers/gateway/region-entrypoint.ts";
 import { requestTimer } from "../../workers/adapters/timers.ts";
 import { transportOfObject } from "../../workers/adapters/transport.ts";
 import { upgradeHere } from "../../workers/adapters/upgrade.ts";

@@ -16,7 +16,7 @@ import { answerProblem } from "../http/responses/problems.ts";
 import { newApp, serve, type App } from "../http/routing/dispatch.ts";
 import { namespaceOf, partsOf } from "../http/routing/paths.ts";
 import type { Served } from "../http/routing/routes.ts";
-import { Memory } from "../replica-client/memory.ts";
+import { Memory } from "../isolate/memory.ts";
 import { needsOfGuard } from "../replica-client/permissions/message-needs.ts";
 import { errorResponse } from "./error-response.ts";
 import { onlyReads } from "./only-reads.ts";

@@ -7,7 +7,7 @@
  */
 import { DurableObject } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
-import { dataCentre } from "../adapters/data-centre.ts";
+import { dataCentre } from "./shared/data-centre.ts";
 import type { ObjectAddress } from "../adapters/port.ts";
 import type { Bindings } from "../bindings.ts";
 import { showToHangs } from "./shared/observed.ts";

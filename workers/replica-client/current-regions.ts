@@ -5,7 +5,7 @@
  */
 import { isLocationHint, type LocationHint } from "../config.ts";
 import type { RequestContext } from "../context.ts";
-import type { ReportedRegions } from "./memory.ts";
+import type { ReportedRegions } from "../isolate/memory.ts";
 import { nearestToCaller } from "./regions.ts";
 
 /** The regions that replicas have reported. Null if no replica has reported any, so the configured ones apply. */

@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Bindings } from "../../../workers/bindings.ts";
 import { configOf } from "../../../workers/config.ts";
 import { local } from "../../../workers/package.ts";
-import { isolateMemory } from "../../../workers/replica-client/memory.ts";
+import { isolateMemory } from "../../../workers/isolate/memory.ts";
 import { expectProblem, freshNamespace, get, jsonIn, patiently, postJson, put, send, until } from "../api.ts";
 import { b64, etcd, Lines } from "../../e2e/runtime/compat/etcd/client.ts";
 import { createToken } from "../tokens.ts";

@@ -6,7 +6,7 @@ import { requestTimer } from "../../../workers/adapters/timers.ts";
 import type { Bindings } from "../../../workers/bindings.ts";
 import { contextFrom } from "../../../workers/arrival.ts";
 import gateway from "../../../workers/gateway.ts";
-import { RegionEntrypoint } from "../../../workers/adapters/region-entrypoint.ts";
+import { RegionEntrypoint } from "../../../workers/gateway/region-entrypoint.ts";
 import { expectProblem, freshNamespace, problemIn } from "../api.ts";
 
 async function at(bindings: Partial<Bindings>, path: string, init: RequestInit = {}): Promise<Response> {

@@ -3,8 +3,8 @@ import { expect, inject, it, onTestFinished, vi } from "vitest";
 import { isFailure } from "../../../src/services/checks/check-results.ts";
 import { checks } from "../../support/store/service-examples.ts";
 import { ObjectTimers, requestTimer } from "../../../workers/adapters/timers.ts";
-import { repeatAfterStalls } from "../../../workers/adapters/check-attempts.ts";
-import { runCheck } from "../../../workers/adapters/check-runner.ts";
+import { repeatAfterStalls } from "../../../workers/objects/checker/check-attempts.ts";
+import { runCheck } from "../../../workers/objects/checker/check-runner.ts";
 
 const server = inject("checkedServer");
 

@@ -10,7 +10,7 @@ import { freshIdentity } from "../../../workers/http/identity.ts";
 import { ConnectionLimit } from "../../../workers/http/streams/connection-limit.ts";
 import { answerSocket } from "../../../workers/http/streams/server-socket.ts";
 import { askBatch } from "../../../workers/replica-client/batches.ts";
-import { isolateMemory } from "../../../workers/replica-client/memory.ts";
+import { isolateMemory } from "../../../workers/isolate/memory.ts";
 import { writeRequest } from "../../../workers/replica-client/writes.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { freshNamespace, get, put } from "../api.ts";

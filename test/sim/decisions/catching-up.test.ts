@@ -1,7 +1,7 @@
 /** A region gets the decisions that it has missed (SPEC P10). Times are virtual. */
 import { expect, it } from "vitest";
 import { decisionSubject } from "../../../src/paxos/messages.ts";
-import { BacklogStorage } from "../../../workers/adapters/backlog-storage.ts";
+import { BacklogStorage } from "../../../workers/objects/acceptor/storage/backlog-storage.ts";
 import { decisionPage, loadDecisions } from "../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { AcceptorExecutor } from "../../../workers/objects/acceptor/acceptor-executor.ts";
 import { BacklogWorker } from "../../../workers/objects/acceptor/backlog-worker.ts";

@@ -5,9 +5,9 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { FairScheduler } from "../../../workers/http/permissions/fair-scheduler.ts";
-import type { Entrant } from "../../../workers/http/permissions/turns.ts";
-import type { Verdict } from "../../../workers/http/permissions/waiting-queue.ts";
+import { FairScheduler } from "../../../workers/isolate/scheduler/fair-scheduler.ts";
+import type { Entrant } from "../../../workers/isolate/scheduler/turns.ts";
+import type { Verdict } from "../../../workers/isolate/scheduler/waiting-queue.ts";
 
 /** The processor time of a request's arrival, and of its work, in ms. So a refusal costs a quarter of a success. */
 const costMs = { arrival: 0.25, work: 0.75 };

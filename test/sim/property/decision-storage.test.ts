@@ -12,8 +12,8 @@ import { decisionSubject, LOG, type Subject, type Vote } from "../../../src/paxo
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { SqlValue } from "../../../src/support/storage/sql.ts";
-import { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
-import { bundledValueBytes } from "../../../workers/adapters/vote-bundles.ts";
+import { AcceptorStorage } from "../../../workers/objects/acceptor/storage/acceptor-storage.ts";
+import { bundledValueBytes } from "../../../workers/objects/acceptor/storage/vote-bundles.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { enrolledStorage, testMembers } from "../../support/memory-acceptor.ts";
 import { NodeSql } from "../../support/node-sql.ts";

@@ -7,7 +7,7 @@ import { decisionSubject, type Subject } from "../../../src/paxos/messages.ts";
 import { slot } from "../../../src/support/brand.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { numberIn } from "../../../src/support/storage/sql.ts";
-import { AcceptorStorage } from "../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import { lower } from "../../support/lower-limits.ts";
 import { enrolledStorage, testMembers } from "../../support/memory-acceptor.ts";
 import { NodeSql } from "../../support/node-sql.ts";

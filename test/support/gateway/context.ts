@@ -1,7 +1,7 @@
 /** A request context without a platform. The test supplies the transport, and timers advance the clock. */
 import { seededRandom } from "../../../src/support/random.ts";
 import type { Transport } from "../../../workers/adapters/port.ts";
-import { Memory } from "../../../workers/replica-client/memory.ts";
+import { Memory } from "../../../workers/isolate/memory.ts";
 import type { RequestContext } from "../../../workers/context.ts";
 import { root } from "../../../workers/http/permissions/principal.ts";
 

@@ -1,6 +1,6 @@
 /** The way from a `Device` to Synod's clocks, and an imitation of the two routes that read them. */
 import type { Random } from "../../../src/support/random.ts";
-import { rootDispersionMs, stratum, tickMs } from "../../../workers/features/time/routes/clock-error.ts";
+import { rootDispersionMs, stratum, tickMs } from "../../../workers/features/time/clock-error.ts";
 import type { Device } from "./device.ts";
 
 /** Gives the delay of one packet in ms. @param elapsedMs the time since the device's start. */

@@ -12,7 +12,7 @@ import type { ClientRequest, ReadRequest, WriteRequest } from "../../../src/repl
 import { isCoalesced } from "../../../src/store/commands/operation-table.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { pause, type ReplicaReply, type RequestContext } from "../../context.ts";
-import { clientOf } from "../../http/permissions/fair-scheduler.ts";
+import { clientOf } from "../../isolate/scheduler/fair-scheduler.ts";
 import { charge } from "../../http/permissions/token-limits.ts";
 import { askBatch, type Part } from "../../replica-client/batches.ts";
 import { askReplicas } from "../../replica-client/stages.ts";

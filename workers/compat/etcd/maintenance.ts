@@ -6,7 +6,7 @@ import { limits } from "../../../src/support/limits.ts";
 import { userKey } from "../../../src/store/shared/key-space.ts";
 import { replicaLocation, replicaStatuses } from "../../replica-client/objects.ts";
 import { read, readRevision } from "../../replica-client/reads.ts";
-import { RecentResults } from "../../replica-client/memory/recent-results.ts";
+import { RecentResults } from "../../isolate/recent-results.ts";
 import { memoryPart, pause, type RequestContext } from "../../context.ts";
 import { clusterId, header, memberId, message, raftTerm, regionIn } from "./responses.ts";
 import type { EtcdCall } from "./calls.ts";

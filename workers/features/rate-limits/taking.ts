@@ -11,7 +11,7 @@ import type { RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { askBatch } from "../../replica-client/batches.ts";
-import { memoryKey } from "../../replica-client/memory.ts";
+import { memoryKey } from "../../isolate/memory.ts";
 import { refusedProblem } from "../../replica-client/refusals.ts";
 import { askReplicas } from "../../replica-client/stages.ts";
 import { expectOutcome, writeRequest } from "../../replica-client/writes.ts";

@@ -4,7 +4,7 @@ import { systemKey } from "../../../src/store/shared/key-space.ts";
 import { limits } from "../../../src/support/limits.ts";
 import type { TokenRecord } from "../../../src/tokens/token-record.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
-import { RecentResults } from "../../replica-client/memory/recent-results.ts";
+import { RecentResults } from "../../isolate/recent-results.ts";
 import { eachRecord, readRecords, systemContext } from "../../replica-client/system.ts";
 
 export interface ExpiringToken {

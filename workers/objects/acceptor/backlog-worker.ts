@@ -8,7 +8,7 @@ import { setDigest } from "../../../src/paxos/membership.ts";
 import { subjectsVotedBy, type AcceptorRequest } from "../../../src/paxos/messages.ts";
 import { pauseAfter } from "../../../src/support/timing/back-off.ts";
 import { limits } from "../../../src/support/limits.ts";
-import type { Backlog } from "../../adapters/backlog-storage.ts";
+import type { Backlog } from "./storage/backlog-storage.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 import { doubtSet, followSet, findSet } from "../../features/decisions/acceptor-set/acceptors.ts";

@@ -2,7 +2,7 @@
 import type { ActiveCheck } from "../../../src/services/checks/check-results.ts";
 import type { CheckState } from "../../../src/services/model.ts";
 import type { Sql } from "../../../src/support/storage/sql.ts";
-import type { RunControl } from "../../adapters/check-attempts.ts";
+import type { RunControl } from "./check-attempts.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 import type { RequestContext } from "../../context.ts";
 

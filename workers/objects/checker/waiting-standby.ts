@@ -5,7 +5,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import { newStandby, silenceMs, type Standby } from "../../../src/services/checks/standby.ts";
-import type { CheckerStorage } from "../../adapters/checker-storage.ts";
+import type { CheckerStorage } from "./checker-storage.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 import { listChecks, takeOver } from "../../features/services/check-duty.ts";
 import { handOver, standbysOf } from "../../features/services/checkers.ts";

@@ -1,7 +1,7 @@
 /** Shows a Durable Object to `workers/testing` and `workers/local`. Does nothing without that code (decision 0075). */
 import { limits } from "../../../src/support/limits.ts";
 import { hangKey, testObserver } from "../../../src/support/test-hooks.ts";
-import { isolateMemory } from "../../replica-client/memory.ts";
+import { isolateMemory } from "../../isolate/memory.ts";
 import type { ReplicaExecutor } from "../replica/replica-executor.ts";
 
 export interface Hangable {

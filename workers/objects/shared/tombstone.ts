@@ -3,7 +3,7 @@ import { DurableObject } from "cloudflare:workers";
 import type { SetObjects } from "../../../src/paxos/membership.ts";
 import { deletedMessage, type DeletionReply, type ObjectAddress, type ObjectKind } from "../../adapters/port.ts";
 import { sqlOf } from "../../adapters/sql.ts";
-import { TombstoneStorage } from "../../adapters/tombstone-storage.ts";
+import { TombstoneStorage } from "./tombstone-storage.ts";
 import type { Bindings } from "../../bindings.ts";
 import { showToTests } from "./observed.ts";
 

@@ -1,7 +1,7 @@
 /** Gives the watchdog of an object's timers what it needs of Cloudflare: another object that waits, and the restart. */
 import { callerOf, keepAlive } from "../../adapters/keep-alive.ts";
 import type { ObjectKind } from "../../adapters/port.ts";
-import { restartObject } from "../../adapters/restarts.ts";
+import { restartObject } from "./restarts.ts";
 import type { ObjectTimers } from "../../adapters/timers.ts";
 import type { Bindings } from "../../bindings.ts";
 import { TimerWatchdog } from "./timer-watchdog.ts";

@@ -19,7 +19,7 @@ import { Lru } from "../../../src/support/memory/lru.ts";
 import { Patience, patienceMs } from "../../../src/support/timing/patience.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
 import { regionsOf } from "../current-regions.ts";
-import { ByNamespace } from "../memory.ts";
+import { ByNamespace } from "../../isolate/memory.ts";
 import type { Kind } from "../stages/choose-lane.ts";
 import { LargeCalls } from "./large-calls.ts";
 

@@ -5,7 +5,7 @@
 import { evictDurableObject, runInDurableObject } from "cloudflare:test";
 import { afterEach, expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import type { Window } from "../../../../workers/objects/replica/watch-window.ts";
+import type { Window } from "../../../../workers/objects/replica/watches/watch-window.ts";
 import { freshNamespace, postJson, put } from "../../../runtime/api.ts";
 import { replicaOf, Socket, type Message } from "../../../runtime/watching.ts";
 

@@ -4,8 +4,8 @@ import { limits } from "../../../../src/support/limits.ts";
 import { MemoryBudget } from "../../../../src/support/memory/memory-budget.ts";
 import { startOf, type EventQuery } from "../../../../src/store/engine/history/events.ts";
 import type { ObjectAddress } from "../../../../workers/adapters/port.ts";
-import { WatchSockets } from "../../../../workers/objects/replica/watch-sockets.ts";
-import { openWindow } from "../../../../workers/objects/replica/watch-window.ts";
+import { WatchSockets } from "../../../../workers/objects/replica/watches/watch-sockets.ts";
+import { openWindow } from "../../../../workers/objects/replica/watches/watch-window.ts";
 
 it.each([
   [0, [["pong"]], []],

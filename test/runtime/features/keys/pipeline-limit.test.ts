@@ -1,7 +1,7 @@
 /** A gateway's limit of pipelines counts only the open ones. */
 import { expect, it, vi } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
-import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
+import { isolateMemory } from "../../../../workers/isolate/memory.ts";
 import { freshNamespace } from "../../api.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
 

@@ -1,7 +1,7 @@
 /** What only the real objects show of a change of regions. `test/unit/workers/features/regions` has the protocol. */
 import { env } from "cloudflare:workers";
 import { expect, it } from "vitest";
-import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
+import { isolateMemory } from "../../../../workers/isolate/memory.ts";
 import { freshNamespace, postJson, put, until } from "../../api.ts";
 import { Socket } from "../../watching.ts";
 

@@ -1,6 +1,6 @@
 /** The verdicts of `GET /time/regions` on the regions' clocks. */
 import { expect, it } from "vitest";
-import { compareClocks } from "../../../../workers/features/time/routes/comparison.ts";
+import { compareClocks } from "../../../../workers/features/time/comparison.ts";
 import { contextWith } from "../../contexts.ts";
 
 it("the regions that agree are truechimers, also if the first region is silent", () => {

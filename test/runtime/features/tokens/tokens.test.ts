@@ -9,7 +9,7 @@ import { systemKey } from "../../../../src/store/shared/key-space.ts";
 import { platformRandom } from "../../../../workers/adapters/random.ts";
 import { scheduledNamespaces } from "../../../../workers/features/backup/schedule.ts";
 import { namespaceRecords } from "../../../../workers/features/tokens/namespaces.ts";
-import { isolateMemory } from "../../../../workers/replica-client/memory.ts";
+import { isolateMemory } from "../../../../workers/isolate/memory.ts";
 import { changeRecords, deleteRecord } from "../../../../workers/replica-client/system.ts";
 import { contextWith } from "../../contexts.ts";
 import gateway from "../../../../workers/gateway.ts";

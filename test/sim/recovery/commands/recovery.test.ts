@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { addNamespace } from "../../../../workers/features/tokens/namespaces.ts";
-import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import { votePage } from "../../../../workers/features/decisions/acceptor-set/transfer.ts";
 import { first, five } from "../../../unit/workers/features/regions/deployment.ts";
 import { advisedIn, isChange, setUp, type Kill } from "../../../unit/backup/operator.ts";

@@ -14,7 +14,7 @@ import { LOG } from "../../../../src/paxos/messages.ts";
 import { slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { seededRandom } from "../../../../src/support/random.ts";
-import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import { AcceptorObjects, firstRegions } from "../../../support/acceptor-objects.ts";
 
 interface Process {

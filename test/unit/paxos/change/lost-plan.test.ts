@@ -6,7 +6,7 @@ import { startCompletion, startHandover, startKeeping } from "../../../../src/pa
 import type { AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { LOG } from "../../../../src/paxos/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { AcceptorStorage } from "../../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import { AcceptorObjects, firstRegions as all, type Fate } from "../../../support/acceptor-objects.ts";
 
 const elsewhere = ["apac", "oc", "sam"];

@@ -2,10 +2,10 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { PushedJob } from "../../../../workers/features/jobs/push.ts";
-import { HandlerCaller, type HandlerParts } from "../../../../workers/objects/replica/handler-caller.ts";
-import type { LeaseRenewer } from "../../../../workers/objects/replica/lease-renewer.ts";
-import type { PushPlatform } from "../../../../workers/objects/replica/push-platform.ts";
-import { Turns } from "../../../../workers/objects/replica/turns.ts";
+import { HandlerCaller, type HandlerParts } from "../../../../workers/objects/replica/jobs/handler-caller.ts";
+import type { LeaseRenewer } from "../../../../workers/objects/replica/jobs/lease-renewer.ts";
+import type { PushPlatform } from "../../../../workers/objects/replica/jobs/push-platform.ts";
+import { Turns } from "../../../../workers/objects/replica/jobs/turns.ts";
 
 it("[J80] handlers that have waited for a renewal still begin in separate events", async () => {
   const [timers, begun] = [[] as (() => void)[], [] as string[]];

@@ -13,7 +13,7 @@ import {
   sent,
   unackedSize,
   windowIn,
-} from "../../../../workers/objects/replica/watch-window.ts";
+} from "../../../../workers/objects/replica/watches/watch-window.ts";
 
 const place = (at: number, index = 0) => ({ revision: revision(at), index });
 const query = { range: userRange, from: place(5), puts: true, deletes: true, previous: false };

@@ -7,7 +7,7 @@ import type { DriverResult, DriverStep, Place } from "../../../../src/paxos/chan
 import type { AbandonedPlan } from "../../../../src/paxos/change/messages.ts";
 import { listsOf } from "../../../config.ts";
 import { isSpent, pause, type RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { tellReplicas } from "../../regions/replicas.ts";
 import { callAcceptor } from "../call-acceptor.ts";
 

@@ -6,7 +6,7 @@ import type { RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
 import { findSet } from "./acceptors.ts";
 import type { PendingIdentities } from "./search.ts";

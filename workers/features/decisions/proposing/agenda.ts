@@ -8,7 +8,7 @@ import type { Subject } from "../../../../src/paxos/messages.ts";
 import { decodeProposal, type Decided } from "../../../../src/wire/decision-value.ts";
 import { outcomeOf } from "../../../http/responses/outcome.ts";
 import { Problem, withOutcome } from "../../../http/responses/problems.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import type { OwnValues } from "./ballot-run.ts";
 import type { Finding } from "./known-votes.ts";
 import type { EncodedProposal } from "./proposal.ts";

@@ -5,7 +5,7 @@
 import { majorityOf } from "../../../../src/paxos/membership.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { isAnswer, type Replies } from "./calls.ts";
 import type { KnownVotes } from "./known-votes.ts";
 

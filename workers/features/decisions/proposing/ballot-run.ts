@@ -6,7 +6,7 @@
 import { isAwaited, stepGroup, type Group, type GroupStep } from "../../../../src/paxos/decision-group.ts";
 import type { ProtocolRequest, Subject } from "../../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { afterMajority, askAll } from "./ask-all.ts";
 import type { BallotCalls } from "./ballot-calls.ts";
 import type { Finding } from "./known-votes.ts";

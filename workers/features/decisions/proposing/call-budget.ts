@@ -3,7 +3,7 @@
  * decision needs calls of its own at acceptors that have not inherited it yet.
  */
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { placeOf } from "../acceptor-set/driving.ts";
 
 /** One step may take half of the calls that are left. The rest serves later steps and the request's other work. */

@@ -8,7 +8,7 @@
 import { lackingIn, mergeDecisions } from "../../../../src/paxos/change/pages.ts";
 import type { Subject } from "../../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { requireRestored } from "../acceptor-set/restoring.ts";
 import type { Finding } from "./known-votes.ts";
 import { inquiryOf, Rounds, type Listener } from "./rounds.ts";

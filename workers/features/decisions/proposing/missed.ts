@@ -9,7 +9,7 @@ import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { incarnationOf } from "../../../../src/paxos/membership.ts";
 import type { Missed, Subject } from "../../../../src/paxos/messages.ts";
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { callGroup } from "./calls.ts";
 import type { Rounds } from "./rounds.ts";
 

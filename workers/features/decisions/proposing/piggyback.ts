@@ -11,7 +11,7 @@ import { countsInSet, identityIn } from "../../../../src/paxos/piggyback.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { randomIdentity } from "../../../../src/support/random.ts";
 import type { RequestContext } from "../../../context.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import type { PendingIdentities } from "../acceptor-set/search.ts";
 import { noteReply, type Replies } from "./calls.ts";
 import { callAcceptor } from "../call-acceptor.ts";

@@ -9,7 +9,7 @@ import type { RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { root } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
 
 const exceeded = (detail: string): Problem => new Problem("quota-exceeded", detail, { outcome: "not-applied" });

@@ -11,7 +11,7 @@
 import { limits } from "../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../context.ts";
 import { Problem, withOutcome } from "../../../http/responses/problems.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import type { Learned } from "./agenda.ts";
 import { noMajority } from "./decide.ts";
 import { ProposalLane, sharedLane, type LaneEntry } from "./proposal-lane.ts";

@@ -6,7 +6,7 @@
  * Must not use Cloudflare's Cache API: each of its calls takes one of the app's subrequests, of which the free plan has 50.
  */
 import type { Decided } from "../../../../src/wire/decision-value.ts";
-import type { KnownSet } from "../../../replica-client/memory.ts";
+import type { KnownSet } from "../../../isolate/memory.ts";
 import type { RequestContext } from "../../../context.ts";
 
 /** A lineage has no zero character. */

@@ -6,8 +6,8 @@ import { limits } from "../../../../src/support/limits.ts";
 import { memoryPart, type RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
-import { ByNamespace } from "../../../replica-client/memory.ts";
-import { Lane, type SendGroup } from "../../../replica-client/stages/lane.ts";
+import { ByNamespace } from "../../../isolate/memory.ts";
+import { Lane, type SendGroup } from "../../../isolate/lane.ts";
 import type { Learned, ReadResult } from "../proposing/agenda.ts";
 import { inquire, noMajority, readGroup } from "../proposing/decide.ts";
 

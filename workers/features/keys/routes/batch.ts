@@ -11,7 +11,7 @@ import type { Consistency, ReadRequest, WriteRequest } from "../../../../src/rep
 import { askBatch } from "../../../replica-client/batches.ts";
 import { jsonResponse } from "../../../http/responses/responses.ts";
 import { pause, type RequestContext } from "../../../context.ts";
-import { clientOf } from "../../../http/permissions/fair-scheduler.ts";
+import { clientOf } from "../../../isolate/scheduler/fair-scheduler.ts";
 import { jsonBody, type ParsedJson } from "../../../http/bodies/bodies.ts";
 import { fields, named } from "../../../http/bodies/schemas.ts";
 import { guardIn } from "../../../http/guards.ts";

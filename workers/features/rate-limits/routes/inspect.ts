@@ -17,7 +17,7 @@ import { read } from "../../../replica-client/reads.ts";
 import { readCodes, readResponseHeaders, writeCodes } from "../../../replica-client/route-parts.ts";
 import { writeHeaders, writeResponseHeaders } from "../../../replica-client/route-parts.ts";
 import { write } from "../../../replica-client/writes.ts";
-import { memoryKey } from "../../../replica-client/memory.ts";
+import { memoryKey } from "../../../isolate/memory.ts";
 import { demandOf, meanings, nameSegment, perRule, perSchema, standingFields, standingToJson } from "./limit-json.ts";
 
 const { nameBytes, permits, perSeconds } = limits.rateLimits;

@@ -18,11 +18,11 @@ import { problemOf } from "../../../http/responses/problems.ts";
 import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { wantsSocket } from "../../../http/streams/sockets.ts";
-import { readRequestedClock, timeResponse } from "./response.ts";
+import { readRequestedClock, timeResponse } from "../response.ts";
 import { counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
-import { countedAddress } from "./counted-address.ts";
-import { keySetOf, timeKeyOf } from "./keys.ts";
-import { packetAnswer, packetRefusal, packetType, requestIn } from "./packet.ts";
+import { countedAddress } from "../counted-address.ts";
+import { keySetOf, timeKeyOf } from "../keys.ts";
+import { packetAnswer, packetRefusal, packetType, requestIn } from "../packet.ts";
 import {
   requestInQuery,
   requestOf,
@@ -30,11 +30,11 @@ import {
   requestSchema,
   regionParameter,
   stampParameter,
-} from "./request.ts";
-import type { TimeRequest } from "./request.ts";
-import { measureRegions, measureRegionsOnce } from "./regions.ts";
+} from "../request.ts";
+import type { TimeRequest } from "../request.ts";
+import { measureRegions, measureRegionsOnce } from "../regions.ts";
 import { clocksSchema, keySetSchema, timeSchema } from "./schemas.ts";
-import { openTimeSocket } from "./socket.ts";
+import { openTimeSocket } from "../socket.ts";
 
 const clockCodes = ["clock-unreachable", "clock-unsynchronised", "rate-limited"] as const;
 const requestCodes = [...clockCodes, "unknown-region", "time-key-not-set", "overloaded"] as const;

@@ -11,7 +11,7 @@ const twins: readonly Omit<Twin, "area">[] = [
     name: "sends-behind-a-late-group",
     rule: "G72",
     wrong: "A lane keeps sending small groups into an object's queue, which then never drains.",
-    file: "workers/replica-client/stages/lane.ts",
+    file: "workers/isolate/lane.ts",
     find: "if (!this.#hasLateGroup(now)) return usualAt;",
     replace: "return usualAt;",
     check: "test/sim/overload/pause.test.ts",

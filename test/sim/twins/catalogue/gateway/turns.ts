@@ -1,7 +1,7 @@
 /** Twins of the gateway's scheduler. Fixed rates on a model of the event loop catch them. */
 import type { Twin } from "../../twin.ts";
 
-const folder = "workers/http/permissions";
+const folder = "workers/isolate/scheduler";
 
 const twins: readonly Omit<Twin, "area" | "rule" | "check">[] = [
   {

@@ -96,7 +96,7 @@ export const sagas: readonly Twin[] = [
     name: "takes-a-closed-request-for-a-stopped-handler",
     rule: "J110",
     wrong: "A replica reports a pushed step as soon as its request has ended, so the refund overtakes the charge.",
-    file: "workers/objects/replica/attempt-runner.ts",
+    file: "workers/objects/replica/jobs/attempt-runner.ts",
     find: "if (!delivery.isAnswered)",
     replace: "if (false)",
     expected: /pushed steps.*\[bank\] .* (stays charged|is shipped)/,

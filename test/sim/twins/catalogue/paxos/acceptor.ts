@@ -25,7 +25,7 @@ export const acceptor: readonly Twin[] = [
     also: [
       withoutAssertion,
       {
-        file: "workers/adapters/acceptor-storage.ts",
+        file: "workers/objects/acceptor/storage/acceptor-storage.ts",
         find: "higherBallot(subjectState.promised, change.ballot)",
         replace: "change.ballot",
       },

@@ -8,7 +8,7 @@ export const deletion: readonly Twin[] = [
     ...common,
     name: "leaves-no-tombstone",
     wrong: "The next proposal initializes the namespace again, and a decision gets a second value.",
-    file: "workers/adapters/tombstone-storage.ts",
+    file: "workers/objects/shared/tombstone-storage.ts",
     find: "this.#write(erased);",
     replace: "",
     expected: /has a second value/,

@@ -1,7 +1,7 @@
 /** Proposals at a gateway that knows no set of acceptors yet. */
 import { describe, expect, it } from "vitest";
 import { decisionSubject } from "../../../../../src/paxos/messages.ts";
-import { AcceptorStorage } from "../../../../../workers/adapters/acceptor-storage.ts";
+import { AcceptorStorage } from "../../../../../workers/objects/acceptor/storage/acceptor-storage.ts";
 import {
   asksForVote,
   Deployment,

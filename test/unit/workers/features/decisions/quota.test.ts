@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import type { RequestContext } from "../../../../../workers/context.ts";
-import { Memory } from "../../../../../workers/replica-client/memory.ts";
+import { Memory } from "../../../../../workers/isolate/memory.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 

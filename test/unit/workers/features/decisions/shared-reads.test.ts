@@ -1,6 +1,6 @@
 /** Concurrent reads of decisions at one gateway. */
 import { expect, it } from "vitest";
-import { Memory } from "../../../../../workers/replica-client/memory.ts";
+import { Memory } from "../../../../../workers/isolate/memory.ts";
 import { AcceptorObjects } from "../../../../support/acceptor-objects.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 import { decideEach, hanging, idsOf, warmed } from "./observing.ts";

@@ -8,7 +8,7 @@ import { unshared } from "../../../../../src/support/memory/memory-budget.ts";
 import { requestId, slot } from "../../../../../src/support/brand.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { requestTimer } from "../../../../../workers/adapters/timers.ts";
-import { Pusher } from "../../../../../workers/objects/replica/pusher.ts";
+import { Pusher } from "../../../../../workers/objects/replica/jobs/pusher.ts";
 import { done, Jobs } from "../../../../support/store/job-driver.ts";
 import { members, ReplicaHarness } from "../../../replica/harness.ts";
 

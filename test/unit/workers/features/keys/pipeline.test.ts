@@ -6,7 +6,7 @@ import { revision } from "../../../../../src/support/brand.ts";
 import { textOf } from "../../../../../src/support/bytes.ts";
 import { decodeClientRequest, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { Pipeline } from "../../../../../workers/features/keys/routes/pipeline.ts";
-import { Memory } from "../../../../../workers/replica-client/memory.ts";
+import { Memory } from "../../../../../workers/isolate/memory.ts";
 import { lower } from "../../../../support/lower-limits.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 

@@ -12,7 +12,7 @@ import { actingAs } from "../../../../../workers/http/permissions/permit.ts";
 import { problemOf, type Problem } from "../../../../../workers/http/responses/problems.ts";
 import { createToken } from "../../../../../workers/features/tokens/changes.ts";
 import { findPrincipal } from "../../../../../workers/features/tokens/lookup.ts";
-import { Memory } from "../../../../../workers/replica-client/memory.ts";
+import { Memory } from "../../../../../workers/isolate/memory.ts";
 import { OneStore } from "../../../../support/gateway/one-store.ts";
 
 export const readsKeys: Rule = { ns: "shop", on: "keys", may: ["read"] };

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { drawSecret, drawTokenId, formOf, isTokenId, isTokenName } from "../../../../../src/tokens/secrets.ts";
 import { seededRandom } from "../../../../../src/support/random.ts";
 import { addressRangeIn, clientAddressOf } from "../../../../../workers/http/permissions/addresses.ts";
-import { clientOf } from "../../../../../workers/http/permissions/fair-scheduler.ts";
+import { clientOf } from "../../../../../workers/isolate/scheduler/fair-scheduler.ts";
 import { charge, chargeMore } from "../../../../../workers/http/permissions/token-limits.ts";
 import { problemOf } from "../../../../../workers/http/responses/problems.ts";
 import { rotateToken } from "../../../../../workers/features/tokens/changes.ts";

@@ -1,0 +1,71 @@
+/**
+ * An acceptor's table `bundles`, which has the small votes of groups of decisions (SPEC D5). Called by
+ * `decision-rows.ts`.
+ *
+ * Each random id changes another page of the table `decisions`, and wide rows split those pages often. So the votes of a
+ * group are appended here, about a page of them in each row. A decision's own row then has only its id and the vote's
+ * place: one number with the bundle's id, the vote's offset in it, and its length.
+ *
+ * A bundle has one ballot, which is also the promise of its decisions. Each vote is its checksum, followed by its value.
+ */
+import type { Ballot } from "../../../../src/paxos/ballot.ts";
+import type { Subject, Vote } from "../../../../src/paxos/messages.ts";
+import { slot } from "../../../../src/support/brand.ts";
+import { utf8Length } from "../../../../src/support/bytes.ts";
+import { numberIn, type Sql } from "../../../../src/support/storage/sql.ts";
+import { checkedVote, checksumLength, packBallot, voteChecksum, type Unpacked } from "./stored-votes.ts";
+
+export const createBundles = "CREATE TABLE IF NOT EXISTS bundles (id INTEGER PRIMARY KEY, ballot TEXT, votes BLOB)";
+
+const lengthBits = 9;
+const offsetBits = 12;
+/** With its ballot, a bundle then fits one page of 4 KiB. So the read of a vote needs no further page. */
+const bundleBytes = 3_950;
+
+/** The largest value whose length fits into a place. */
+export const bundledValueBytes = 2 ** lengthBits - 1 - checksumLength;
+
+const lengthSql = `(place & ${2 ** lengthBits - 1})`;
+const offsetSql = `(place >> ${lengthBits} & ${2 ** offsetBits - 1})`;
+
+/** Parts of statements on the table `decisions`. They give null for a row without a place. */
+export const bundleSql = {
+  join: `LEFT JOIN bundles ON bundles.id = place >> ${lengthBits + offsetBits}`,
+  /** The text for `bundledVote`. */
+  entry: `CAST(substr(votes, ${offsetSql} + 1, ${lengthSql}) AS TEXT)`,
+  valueBytes: `${lengthSql} - ${checksumLength}`,
+} as const;
+
+/** @throws {DamagedRow} if the checksum differs, as it also does at a wrong place. */
+export function bundledVote(subject: Subject, { ballot, isInherited }: Unpacked, entry: string): Vote {
+  const stored = { ballot, isInherited, checksum: entry.slice(0, checksumLength) };
+  return checkedVote(subject, slot(1), stored, entry.slice(checksumLength));
+}
+
+/** Appends votes under this ballot. @returns each subject with the place of its vote. */
+export function appendVotes(
+  sql: Sql,
+  ballot: Ballot,
+  votes: readonly { readonly subject: Subject; readonly vote: Vote }[],
+): readonly (readonly [Subject, number])[] {
+  const places: (readonly [Subject, number])[] = [];
+  let bundle = { text: "", bytes: 0, places: [] as (readonly [Subject, number])[] };
+
+  const store = (): void => {
+    const insert = "INSERT INTO bundles (ballot, votes) VALUES (?, CAST(? AS BLOB)) RETURNING id";
+    const [row = {}] = sql.all(insert, packBallot(ballot), bundle.text);
+    const start = numberIn(row, "id") * 2 ** (lengthBits + offsetBits);
+    for (const [subject, place] of bundle.places) places.push([subject, start + place]);
+    bundle = { text: "", bytes: 0, places: [] };
+  };
+
+  for (const { subject, vote } of votes) {
+    const length = checksumLength + utf8Length(vote.value);
+    if (bundle.bytes + length > bundleBytes) store();
+    bundle.places.push([subject, bundle.bytes * 2 ** lengthBits + length]);
+    bundle.text += voteChecksum(subject, vote) + vote.value;
+    bundle.bytes += length;
+  }
+  store();
+  return places;
+}
