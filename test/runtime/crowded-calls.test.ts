@@ -83,7 +83,7 @@ it("[G70] a process follows a busy caller to HTTP, but does not pass that on", a
 
 const texts = ["", "200\n=!", "é😀\n".repeat(200_000)];
 
-it.each(texts.keys())("[L32] signs of life arrive before answer %i, which stays as it is", async (index) => {
+it.each([...texts.keys()])("[L32] signs of life arrive before answer %i, which stays as it is", async (index) => {
   const message = texts[index] ?? "";
   const signs: number[] = [];
   const bothSeen = Promise.withResolvers<void>();
@@ -123,4 +123,36 @@ it("a wrong secret reaches no object", async () => {
   const replica = vi.fn<() => Promise<string>>();
   await expect(callOverHttp(processWith(replica), { ...call, secret: "wrong" })).rejects.toThrow("wrong secret");
   expect(replica).not.toHaveBeenCalled();
+});
+
+it.each([
+  ["a wrong secret", JSON.stringify(["wrong", "client", address, false, true])],
+  ["a header that is not JSON", "["],
+  ["a header that is no list", "7"],
+])("a request with %s is refused unread, and starts no calls over HTTP", async (_, header) => {
+  const entrypoint = new RegionEntrypoint(createExecutionContext(), { ...real, SYNOD_SECRET: "s" });
+  const request = new Request("http://region/", { method: "POST", headers: { "synod-call": header }, body: "{}" });
+
+  expect(await (await entrypoint.fetch(request)).text()).toBe("!wrong secret");
+  expect(request.bodyUsed).toBe(false);
+  expect(needsHttp(gatewayMs)).toBe(false);
+});
+
+it("[L32] a gateway's transport asks for signs of life over HTTP too", async () => {
+  const PEER_weur = processWith(async (_, onAlive) => {
+    onAlive?.(200);
+    return "answer";
+  });
+  const caller = callerOf({ ...real, SYNOD_SECRET: "s", PEER_weur } as unknown as Bindings, createExecutionContext());
+  const onAlive = vi.fn<OnAlive>();
+  noteBusyGateway();
+
+  expect(await transportOf(caller, requestTimer).call("client", address, "", gatewayMs, onAlive)).toBe("answer");
+  expect(onAlive.mock.calls).toEqual([[200]]);
+});
+
+it("a process without a secret refuses an empty one", async () => {
+  const entrypoint = new RegionEntrypoint(createExecutionContext(), { ...real, SYNOD_SECRET: "" });
+  const peer: PeerProcess = { fetch: async (url, init) => entrypoint.fetch(new Request(url, init)) };
+  await expect(callOverHttp(peer, { ...call, secret: "" })).rejects.toThrow("wrong secret");
 });

@@ -6,7 +6,8 @@
  * put by a quarter, so the processes use HTTP only under a crowd (record 0111).
  *
  * The request has the call's target in a header, and the message as its body. The response has one line for each sign of
- * life, and then `=` with the answer or `!` with the error.
+ * life, and then `=` with the answer or `!` with the error. UTF-8 would change half of a surrogate pair, but
+ * `JSON.stringify` has escaped those in each message.
  */
 import { limits } from "../../src/support/limits.ts";
 import type { ObjectAddress, OnAlive, Port } from "./port.ts";
@@ -68,7 +69,7 @@ export async function callOverHttp(peer: PeerProcess, call: ProcessCall): Promis
 }
 
 /** Passes on each sign of life as it arrives. @returns the rest of the body. */
-async function readPastSigns(body: ReadableStream<Uint8Array>, onAlive: OnAlive | undefined): Promise<string> {
+async function readPastSigns(body: ReadableStream, onAlive: OnAlive | undefined): Promise<string> {
   let rest = "";
   let hasEndingBegun = false;
   for await (const text of body.pipeThrough(new TextDecoderStream())) {
@@ -84,11 +85,27 @@ async function readPastSigns(body: ReadableStream<Uint8Array>, onAlive: OnAlive 
   return rest;
 }
 
+/** @returns no fields if the header is malformed. */
+function fieldsIn(header: string): readonly unknown[] {
+  try {
+    const fields: unknown = JSON.parse(header);
+    return Array.isArray(fields) ? fields : [];
+  } catch {
+    return [];
+  }
+}
+
 /** Responds at the first sign of life, or else with the answer. */
-export async function answerOverHttp(request: Request, handle: CallHandler): Promise<Response> {
+export async function answerOverHttp(
+  request: Request,
+  isSecret: (given: unknown) => boolean,
+  handle: CallHandler,
+): Promise<Response> {
   const header = request.headers.get(callHeader);
   if (header === null) return new Response("this entrypoint accepts only the calls of other regions", { status: 404 });
-  const [secret, port, address, wantsSigns, isCallerBusy] = JSON.parse(header) as readonly unknown[];
+  const [secret, port, address, wantsSigns, isCallerBusy] = fieldsIn(header);
+  // Any local program can reach a link's port. It must neither slow the calls of this process, nor fill its memory.
+  if (!isSecret(secret)) return new Response("!wrong secret");
   if (isCallerBusy === true) busyAt.peer = Date.now();
   const message = await request.text();
 

@@ -37,7 +37,11 @@ export class RegionEntrypoint extends WorkerEntrypoint<Bindings> {
   }
 
   override async fetch(request: Request): Promise<Response> {
-    return answerOverHttp(request, async (...call) => this.call(...call));
+    return answerOverHttp(
+      request,
+      (secret) => isSecretOf(this.env, secret),
+      async (...call) => this.call(...call),
+    );
   }
 }
 
@@ -46,11 +50,13 @@ interface Target {
   readonly address: ObjectAddress;
 }
 
+const isSecretOf = ({ SYNOD_SECRET: expected = "" }: Bindings, given: unknown): boolean =>
+  expected !== "" && typeof given === "string" && sameSecret(given, expected);
+
 /** @throws {Error} when the secret is wrong, or when the object does not belong to this process. */
 function targetOf(env: Bindings, secret: unknown, port: unknown, address: unknown): Target {
-  const expected = env.SYNOD_SECRET ?? "";
-  if (expected === "") throw new Error("this process accepts no calls of other processes");
-  if (typeof secret !== "string" || !sameSecret(secret, expected)) throw new Error("wrong secret");
+  if ((env.SYNOD_SECRET ?? "") === "") throw new Error("this process accepts no calls of other processes");
+  if (!isSecretOf(env, secret)) throw new Error("wrong secret");
   if (typeof port === "string" && isPort(port) && isAddress(address) && isHeldHere(env, address.region)) {
     return { port, address };
   }
