@@ -1,11 +1,18 @@
 /**
- * Tracks writes whose call has ended while a copy of the request may still be on its way. Such a copy could undo a
- * later write of the client. So before the next write, the client sends an empty write with the same idempotency key.
- * After that, the copy has either been applied, or is refused when it arrives (SPEC X1).
+ * Keeps a write that has failed from taking effect after a later write (SPEC G6).
  *
- * The empty write also makes a temporary refusal final, such as `queue-full` (X6). While a region runs 0.16.0, it does not.
- * So for jobs a probe follows: the same request with a sequence number that Synod refuses. If the request was applied, the
- * probe gets its result. Otherwise Synod stores `out-of-order` under the key, and that refusal is final.
+ * The problem: a put of "a" times out, but its request is still on its way. The program then puts "b". If the first
+ * request arrives last, the key ends as "a". Such a write is "abandoned": its call has ended, but a copy may still
+ * arrive.
+ *
+ * The method: Synod accepts only one request for each idempotency key (X1). So before its next write, the client
+ * "settles" the abandoned one: it sends an empty write with the same idempotency key. After that, the copy has either
+ * been applied, or is refused when it arrives.
+ *
+ * One case needs more. A request that adds jobs was refused with `queue-full`, and a copy arrives once the queue has
+ * room. The empty write makes such a refusal final (X6), but not while a region runs 0.16.0. So a "probe" follows: the
+ * same request with a sequence number that Synod refuses. If the request was applied, the probe gets its result.
+ * Otherwise Synod stores `out-of-order` under the idempotency key, and that refusal is final.
  */
 import { backOff } from "./pauses.ts";
 import { problem, SynodError } from "../error.ts";
@@ -13,24 +20,28 @@ import { Lifetime, pause } from "../lifetime/limited.ts";
 import { jsonBody, type Probe, type Request } from "./request.ts";
 import { isInWorker } from "./runtime.ts";
 
+/** No key reaches this version or revision, so the condition of an empty write never holds. */
 const never = Number.MAX_SAFE_INTEGER;
+/** The key that an empty write names. Any would do. */
 const key = "-";
-/**
- * How long later writes wait for a `settle` that is in progress, in ms. Limited, because a platform that `isInWorker`
- * does not detect may also stop the work of a request that has ended.
- */
-const sharedMs = 15_000;
-/**
- * The empty writes that are sent at once. They need no room in a window. In a Worker, each later write has rounds of its
- * own (G14). After 300 timeouts, each visitor would otherwise send 300 requests to a Synod that is already overloaded.
- */
-const roundInProcess = 256;
-const roundInWorker = 8;
 const operation = { delete: { key, if: { modRevision: never } } };
 
 /**
- * The client may write nothing at the moment: its API token is refused, or its namespace is deleted (410). Both can
- * return before a late copy arrives.
+ * How long further writes join a round of empty writes that is under way, in ms. After that they begin their own, because
+ * the round may never end: some platforms stop the work of a finished request, and `isInWorker` detects only one.
+ */
+const sharedMs = 15_000;
+/** The most empty writes of one round. They are sent at once, and need no room in a window. */
+const roundInProcess = 256;
+/**
+ * In a Worker, each visitor's write has rounds of its own (G14). After 300 timeouts, each visitor would send 300 requests
+ * at once to a Synod that is already overloaded. So rounds are small there.
+ */
+const roundInWorker = 8;
+
+/**
+ * A denial means that the client may write nothing: its API token is refused, or its namespace is deleted (410). The
+ * token or the namespace may be valid again when a late copy arrives, so a denial settles nothing.
  */
 const isDenial = (status: number): boolean => status === 401 || status === 403 || status === 410;
 
@@ -53,6 +64,7 @@ export function emptyWrite(idempotencyKey: string, operations?: number): Request
     path: operations === undefined ? "/txn" : "/batch",
     ...jsonBody(body, { "idempotency-key": idempotencyKey }),
     repeatable: "same-effect",
+    // The response has the status 200 even if some of its operations have failed.
     accept: ({ json }) => {
       const { results } = json as {
         readonly results: readonly { readonly status?: number; readonly problem?: object }[];
@@ -72,12 +84,30 @@ export const probeHeaders = (idempotencyKey: string): Readonly<Record<string, st
   "synod-sequence": "3",
 });
 
+/** What the failure of an empty write says about its abandoned write. */
+type Failure =
+  /** See `isDenial`. The idempotency key is still unused, so the next write must fail. */
+  | "denied"
+  /** The same after an outage. */
+  | "still-open"
+  /** The abandoned write has reached Synod first. */
+  | "key-was-used"
+  /** No retry would pass. The abandoned write counts as settled, or it would block all further writes. */
+  | "refused-for-ever";
+
+function meaningOf({ status, retryable }: SynodError): Failure {
+  if (isDenial(status)) return "denied";
+  if (retryable || status < 400 || status > 422) return "still-open";
+  return status === 422 ? "key-was-used" : "refused-for-ever";
+}
+
 type Abandoned = Pick<Request, "operations" | "probe">;
 
 export class AbandonedWrites {
   readonly #send: (request: Request) => Promise<unknown>;
   /** The abandoned writes by idempotency key. */
   readonly #writes = new Map<string, Abandoned>();
+  /** The round under way, which further writes may join until `#sharedUntil`. */
   #settling: Promise<unknown> | null = null;
   #sharedUntil = 0;
   /** Whether an empty write was denied, and none has passed since. */
@@ -96,9 +126,7 @@ export class AbandonedWrites {
   }
 
   /**
-   * Uses up the keys of all abandoned writes. Concurrent callers share these requests, and retry them if they time out
-   * before the caller's own deadline. In a Worker they share them only until the next microtask, because a later caller
-   * may belong to another request (SPEC G14).
+   * Settles all abandoned writes, in rounds. After a temporary failure it tries again, until `signal` aborts.
    * @throws {SynodError}
    */
   async settle(signal: AbortSignal): Promise<void> {
@@ -106,6 +134,7 @@ export class AbandonedWrites {
       if (this.#settling === null || performance.now() > this.#sharedUntil) {
         this.#sharedUntil = performance.now() + sharedMs;
         this.#settling = this.#settleRound().finally(() => (this.#settling = null));
+        // After this microtask, a Worker may serve another visitor, who must not wait for this one's fetches (G14).
         if (isInWorker()) void Promise.resolve().then(() => (this.#settling = null));
       }
       try {
@@ -117,11 +146,13 @@ export class AbandonedWrites {
     }
   }
 
-  /** A denial may last for ever. Each further write then costs one empty write, and not one for each abandoned write. */
+  /** Settles the first few abandoned writes. */
   async #settleRound(): Promise<void> {
     const most = isInWorker() ? roundInWorker : roundInProcess;
+    // A revoked token is denied for ever. Each further write then tries one empty write, and not a whole round.
     const writes = [...this.#writes].slice(0, this.#wasDenied ? 1 : most);
-    // They go to the end, so that a concurrent round takes other ones.
+
+    // Move them to the end of the map, so that a concurrent round takes other ones.
     for (const [idempotencyKey, write] of writes) {
       this.#writes.delete(idempotencyKey);
       this.#writes.set(idempotencyKey, write);
@@ -133,13 +164,19 @@ export class AbandonedWrites {
     try {
       await this.#send(emptyWrite(idempotencyKey, operations));
     } catch (error) {
-      // 422 means that the abandoned write has used the key. After an outage or a denial the key is still unused, so the
-      // next write must fail. Any other refusal is ignored, because it would block all further writes for ever.
       if (!SynodError.is(error)) throw error;
-      const { status, retryable } = error;
-      this.#wasDenied ||= isDenial(status);
-      if (retryable || isDenial(status) || status < 400 || status > 422) throw error;
-      if (status === 422 && probe !== undefined) await this.#probe(idempotencyKey, probe);
+      switch (meaningOf(error)) {
+        case "denied":
+          this.#wasDenied = true;
+          throw error;
+        case "still-open":
+          throw error;
+        case "key-was-used":
+          if (probe !== undefined) await this.#probe(idempotencyKey, probe);
+          break;
+        case "refused-for-ever":
+          break;
+      }
     }
     this.#wasDenied = false;
     this.#writes.delete(idempotencyKey);
@@ -155,8 +192,9 @@ export class AbandonedWrites {
     try {
       await this.#send({ method: "POST", path: probe.path, body: probe.body, headers, repeatable: "same-effect" });
     } catch (error) {
-      // A full namespace refuses the probe too, and must not block the writes that free its space.
       if (!SynodError.is(error)) throw error;
+      // A probe is meant to be refused, so only a closed client or a temporary failure leaves the write unsettled.
+      // `quota-exceeded` is an exception: in a full namespace, the probe would block the deletions that free space.
       const { retryable, code } = error;
       if (code === "closed" || (retryable && code !== "quota-exceeded")) throw error;
     }

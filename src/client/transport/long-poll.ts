@@ -1,10 +1,12 @@
 /**
- * A wait that Synod serves by holding a request. Each attempt asks only for the time that is left: if a wait of 30 s
- * breaks after 20 s, another 30 s would outlast the call's timeout.
+ * A long poll: Synod holds a request until something happens, or until the wait that the request names is over.
+ *
+ * Say a wait of 30 s breaks after 20 s. A retry that asked for 30 s again would outlast the call's timeout. So this
+ * class tracks the wait, and each attempt asks only for the time that is left.
  */
 import type { AttemptParts, Request } from "./request.ts";
 
-/** Puts a wait of whole seconds into an attempt. */
+/** Returns the path, body or headers with which an attempt asks for a wait of these whole seconds. */
 type Encode = (seconds: number) => AttemptParts;
 
 export class LongPoll {
@@ -28,14 +30,17 @@ export class LongPoll {
     return Math.max(0, this.#waitMs - this.waitedMs);
   }
 
-  /** The time that is left, in whole seconds. Rounded up, unless that would use more than half of the timeout. */
+  /**
+   * The time that is left, in whole seconds. Rounding up takes time from the timeout that follows the wait. If it would
+   * take more than half of that, the time is rounded down.
+   */
   get leftSeconds(): number {
     const { leftMs } = this;
     const affordable = Math.floor((leftMs + this.#timeoutMs / 2) / 1000);
     return Math.min(Math.ceil(leftMs / 1000), affordable, Number.MAX_SAFE_INTEGER);
   }
 
-  /** The members that make a request wait. @param mostSeconds the longest wait of one attempt. */
+  /** The fields of a `Request` that make it wait. @param mostSeconds the longest wait of one attempt. */
   request(encode: Encode, mostSeconds = Infinity): Required<Pick<Request, "prepare" | "waitMs" | "timeoutMs">> {
     const nextSeconds = (): number => Math.min(mostSeconds, this.leftSeconds);
     const prepare = (): AttemptParts => {
@@ -46,8 +51,8 @@ export class LongPoll {
   }
 
   /**
-   * As `request`, for a lock or an election. A retry must have the body of the first attempt, so a header states the
-   * time that is left.
+   * As `request`, for a lock or an election, whose body names the wait. Synod recognises a retry only if its body is
+   * unchanged. So a header states the time that is left.
    */
   waitListRequest(secondsInBody: number): ReturnType<LongPoll["request"]> {
     const encode = (): AttemptParts => {

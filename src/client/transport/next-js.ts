@@ -6,10 +6,16 @@
  */
 export const uncached = (): object => ({ next: { revalidate: 0 } });
 
-/** Whether the global `fetch` is that of Next.js. It must see the call of each page, so calls share no request. */
+/**
+ * Whether the global `fetch` is that of Next.js. It acts only on the page that calls it, and a shared request would
+ * carry the calls of several pages. So calls then share no request.
+ */
 export const hasNextFetch = (): boolean => "__nextPatched" in Object(globalThis.fetch);
 
-/** Whether Next.js has thrown this to stop rendering a page in advance. It must get the same object back. */
+/**
+ * When Next.js renders a page in advance, its `fetch` throws to say that the page needs live data. The library must
+ * rethrow that very object, and not report a network error.
+ */
 export function isNextInterruption(error: unknown): boolean {
   const { digest, code } = Object(error) as Readonly<Record<string, unknown>>;
   return typeof digest === "string" || code === "NEXT_STATIC_GEN_BAILOUT";

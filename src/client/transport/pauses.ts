@@ -14,7 +14,10 @@ const backOffMaxMs = 2_000;
 const usualRetryAfterMs = 1_000;
 /** In an overload, the random part of a pause grows up to this time. */
 const spreadMaxMs = 8_000;
-/** A proposal that fails for longer than the default timeout may be in a crowd, whose retries need more time to drain. */
+/**
+ * If many clients propose at once, their retries keep each other failing. A proposal that has failed for this long may
+ * be in such a crowd, so its pauses may grow up to `crowdSpreadMaxMs`.
+ */
 const crowdedAfterMs = 15_000;
 const crowdSpreadMaxMs = 60_000;
 
@@ -23,11 +26,14 @@ export const backOff = (failures: number): number => Math.random() * pauseAfter(
 
 /** A request whose attempt has just failed. */
 export interface FailedRequest {
-  /** `urgent` must not be late, such as a renewal or the wait for a lock. */
+  /**
+   * An `urgent` request must not be late, such as a renewal or the wait for a lock. A `proposal` is that of a decision.
+   */
   readonly kind: "urgent" | "proposal" | "other";
   readonly error: SynodError;
   /** The failed attempts before this one. */
   readonly failures: number;
+  /** The used part of the call's timeout, and the rest. */
   readonly ageMs: number;
   readonly leftMs: number;
 }
@@ -35,18 +41,22 @@ export interface FailedRequest {
 /** @returns the pause in ms. It exceeds the time that is left if Synod asks for so long a pause. */
 export function drawPauseMs({ kind, error, failures, ageMs, leftMs }: FailedRequest): number {
   const askedMs = 1000 * Number(error.details["retryAfter"] ?? 0);
-  const asksForRelief = error.code === "overloaded" || (error.code === "no-quorum" && askedMs > usualRetryAfterMs);
+  const isOverloaded = error.code === "overloaded" || (error.code === "no-quorum" && askedMs > usualRetryAfterMs);
 
-  // A long pause could cost a lock or a lease. Such requests are few, and have their own queues at the gateway.
-  if (kind === "urgent")
-    return Math.max(backOff(failures), asksForRelief ? Math.min(askedMs, usualRetryAfterMs) : askedMs);
+  // A long pause could cost a lock or a lease, so an urgent request shortens the pause that an overloaded Synod asks for.
+  // That does little harm: such requests are few, and have their own queues at the gateway.
+  if (kind === "urgent") {
+    const grantedMs = isOverloaded ? Math.min(askedMs, usualRetryAfterMs) : askedMs;
+    return Math.max(backOff(failures), grantedMs);
+  }
 
-  // Other calls mostly time out on a dead connection or a slow line, where a pause only wastes their time.
+  // Without a sign of overload, the pause is short. A timeout alone is such a sign only for an old proposal. Other calls
+  // mostly time out on a dead connection or a slow line, where a long pause only wastes their time.
   const isUnserved = error.status === 503 || error.code === "deadline";
   const mayBeInCrowd = kind === "proposal" && isUnserved && ageMs > crowdedAfterMs;
-  if (!asksForRelief && !mayBeInCrowd) return Math.max(backOff(failures), askedMs);
+  if (!isOverloaded && !mayBeInCrowd) return Math.max(backOff(failures), askedMs);
 
-  // The pause leaves the call half of its remaining time for further attempts.
+  // In an overload, a random part is added. It leaves the call half of its remaining time for further attempts.
   const spreadMs = Math.min(Math.max(ageMs, askedMs), mayBeInCrowd ? crowdSpreadMaxMs : spreadMaxMs);
   return askedMs + Math.random() * Math.max(0, Math.min(spreadMs, (leftMs - askedMs) / 2));
 }

@@ -1,13 +1,26 @@
 /**
- * A sequence for `for await`. Leaving the loop ends the request behind it at once, also while the next item is awaited.
- * Aborting the signal ends the loop with the signal's reason. Closing the client ends an endless loop without an error.
- * A finite loop throws `closed` instead, because its result would otherwise seem complete.
+ * Wraps an async generator for `for await`, so that it can be stopped at any time.
+ *
+ * A bare generator handles `return` only after its pending `next`, and a quiet watch may never finish that. So the
+ * generator gets a signal, which aborts in three cases:
+ * - The loop is left. The request behind the stream ends at once.
+ * - The caller's signal aborts. The loop throws the signal's reason.
+ * - The client is closed. An endless stream ends without an error, and a finite one throws `closed`.
  */
 import { asyncDispose } from "../lifetime/dispose.ts";
 import { SynodError } from "../error.ts";
 import { onEnd, type Lifetime } from "../lifetime/limited.ts";
 
 type Generate<Item> = (signal: AbortSignal) => AsyncGenerator<Item, void>;
+
+/** A generator that has started. */
+interface Running<Item> {
+  readonly items: AsyncGenerator<Item, void>;
+  /** The signal that the generator has got. */
+  readonly signal: AbortSignal;
+  /** Aborts `signal`, and stops listening to the client and to the caller's signal. */
+  readonly end: (reason: unknown) => void;
+}
 
 /**
  * A sequence that you read with `for await`. The stream sends its first request when the loop starts, and leaving the
@@ -19,11 +32,8 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
   readonly #lifetime: Lifetime;
   readonly #signal: AbortSignal | undefined;
   readonly #generate: Generate<Item>;
-  #running: {
-    readonly items: AsyncGenerator<Item, void>;
-    readonly signal: AbortSignal;
-    readonly end: (reason: unknown) => void;
-  } | null = null;
+  /** Null before the start, and after the end. */
+  #running: Running<Item> | null = null;
   readonly #isFinite: boolean;
   #isClosed = false;
   /** The first item, from its request until the loop takes it. */
@@ -56,9 +66,10 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
       if (done !== true) return { done: false, value: value as Item };
       this.#finish();
     } catch (error) {
-      const isClosed = this.#isClosed || (!this.#isFinite && SynodError.is(error, "closed"));
+      const wasLeft = this.#isClosed;
+      const endsWithClient = !this.#isFinite && SynodError.is(error, "closed");
       this.#finish();
-      if (!isClosed) throw error;
+      if (!wasLeft && !endsWithClient) throw error;
     }
     return { done: true, value: undefined };
   }
@@ -81,23 +92,26 @@ export class Stream<Item> implements AsyncIterableIterator<Item> {
     return this.#arrival;
   }
 
-  #start() {
+  /** Starts the generator and asks for its first item, unless it is running already. */
+  #start(): Running<Item> {
     if (this.#running !== null) return this.#running;
     this.#signal?.throwIfAborted();
+
     const controller = new AbortController();
     const remove = onEnd(this.#lifetime, this.#signal, (reason) => {
-      // `close` assumes that it has interrupted a write, but a stream only reads.
-      const isClosed = reason !== this.#signal?.reason && SynodError.is(reason);
-      controller.abort(isClosed ? reason.withOutcome(undefined) : reason);
+      // The error of a closed client has an outcome, in case it has interrupted a write. A stream only reads.
+      const isClientClosed = reason !== this.#signal?.reason && SynodError.is(reason);
+      controller.abort(isClientClosed ? reason.withOutcome(undefined) : reason);
     });
     const end = (reason: unknown): void => {
       remove();
       controller.abort(reason);
     };
+
     this.#running = { items: this.#generate(controller.signal), signal: controller.signal, end };
     this.#first = this.#running.items.next();
     this.#arrival = this.#first.then(() => undefined);
-    // There may be no loop that ends the stream after a failure.
+    // `firstArrival` starts a stream without a loop. If that stream fails, no call of `next` would clean up.
     this.#arrival.catch(end);
     return this.#running;
   }

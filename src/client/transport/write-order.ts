@@ -1,13 +1,19 @@
 /**
- * Keeps a write that waits in a burst from undoing a later one (SPEC G67). Called by `transport.ts` for each request that
- * writes keys, and by `single-operations.ts` for each call, so that a refusal fails no other call of a shared request.
+ * Keeps a write that waits in a burst from undoing a later one (SPEC G67).
  *
- * Take a timer that puts the same keys every 30 s. If Synod is slower than that, the puts of one wave are still waiting
- * when the next wave begins. That wave overtakes them (`send-window.ts`), and the keys would end with their old values.
- * So a write is refused while an overdue one of its key is open. Overdue means that it began at least a timeout earlier.
+ * The problem: a timer puts the same keys every 30 s. If Synod is slower than that, the puts of one wave are still
+ * waiting when the next wave begins. That wave overtakes them (`send-window.ts`), and the keys would end with their old
+ * values.
  *
- * The later write does not wait instead, because in a Worker it may belong to another request (G14). Nor does it end the
- * earlier one, because the last keys of each wave would then never be written.
+ * The method: a write is "overdue" if it began at least a timeout ago and has not ended. A new write of the same key is
+ * refused meanwhile. It cannot wait instead, because in a Worker it may serve another visitor (G14). Nor can it cancel
+ * the overdue write, because the last keys of each wave would then never be written.
+ *
+ * An index of all writes by key would slow every call. So about once a second, `#search` indexes only those that are
+ * overdue, or soon will be.
+ *
+ * `transport.ts` checks each request that writes keys. `single-operations.ts` also checks each call before it joins a
+ * shared request, so that a refusal fails no other call.
  */
 import { sharingLimits } from "../../support/limits/sharing.ts";
 import { SynodError } from "../error.ts";
@@ -45,7 +51,7 @@ type Group = KeyWrite & { readonly requests: Set<OpenRequest> };
 
 /** How often the open requests are searched for those that will be overdue before the next search, in ms. */
 const searchMs = 1_000;
-/** All ranges are listed under this name, which is no key. */
+/** The index has single keys under their own name, and all ranges under this one, which is no key. */
 const ranges = "";
 
 export class WriteOrder {
@@ -65,14 +71,18 @@ export class WriteOrder {
     if (began >= this.#nextSearchAt) this.#search(began);
     if (this.#overdue.size === 0) return;
 
-    for (const { requests } of list().flatMap((write) => this.#rivalsOf(write))) {
+    for (const { requests } of list().flatMap((write) => this.#conflictsWith(write))) {
       for (const request of requests) {
         const { writes, endsAt, abandon } = request;
-        if (began - writes.began < this.#timeoutMs) continue;
-        if (endsAt() - performance.now() > sharingLimits.spreadMs) throw refusal();
-        // The request has no extra time, and is just ending. Its timer is late, or a Worker has cancelled it.
+        const isOverdue = began - writes.began >= this.#timeoutMs;
+        if (!isOverdue) continue;
+        const hasExtraTime = endsAt() - performance.now() > sharingLimits.spreadMs;
+        if (hasExtraTime) throw refusal();
+
+        // The request is timing out just now, or a Worker has cancelled its timer. The new write may go ahead, once no
+        // copy of that request can take effect.
         abandon();
-        // A cancelled request never ends. Each further write of its key would otherwise use up the same key again.
+        // A cancelled request never removes itself, and each further write of its key would abandon it again.
         this.#remove(request);
       }
     }
@@ -81,11 +91,12 @@ export class WriteOrder {
   /** @returns the function to call when the request has ended. */
   add(request: OpenRequest): () => void {
     this.#open.set(request, null);
-    this.#listIfOverdue(request);
+    this.#indexIfOverdue(request);
     return () => this.#remove(request);
   }
 
-  #rivalsOf(write: KeyWrite): readonly Group[] {
+  /** The indexed writes that touch a key of `write`, and have another effect on it. */
+  #conflictsWith(write: KeyWrite): readonly Group[] {
     const names = write.end === null ? [write.key, ranges] : [...this.#overdue.keys()];
     const groups = names.flatMap((name) => [...(this.#overdue.get(name)?.values() ?? [])]);
     return groups.filter((group) => group.effect !== write.effect && (covers(group, write) || covers(write, group)));
@@ -93,14 +104,14 @@ export class WriteOrder {
 
   #search(now: number): void {
     this.#nextSearchAt = now + searchMs;
-    for (const [request, listed] of this.#open) {
-      // A Worker's request can be cancelled without ending its calls.
+    for (const [request, indexed] of this.#open) {
+      // When a Worker's visitor leaves, its calls may never end. So they are dropped a timeout after their deadline.
       if (isInWorker() && now > request.endsAt() + this.#timeoutMs) this.#remove(request);
-      else if (listed === null) this.#listIfOverdue(request);
+      else if (indexed === null) this.#indexIfOverdue(request);
     }
   }
 
-  #listIfOverdue(request: OpenRequest): void {
+  #indexIfOverdue(request: OpenRequest): void {
     if (request.writes.began + this.#timeoutMs > this.#nextSearchAt) return;
     const writes = request.writes.list();
     this.#open.set(request, writes);

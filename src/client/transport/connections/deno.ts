@@ -1,7 +1,13 @@
 /**
- * The test of connections in Deno, which cannot send a PING or close a connection. It asks for `/livez`, which needs no
- * API token and no replica. If no response at all arrives in time, later requests get a new HTTP client, and so a new
- * connection. Requests that are under way keep theirs.
+ * Tests whether Deno's connection to Synod has died. `connections.ts` explains the problem, and the unit "step".
+ *
+ * Deno can neither send a PING nor close a connection. But each HTTP client has its own connections. So the test asks
+ * for `/livez`, which needs no API token and no replica:
+ * 1. If nothing arrives for two steps, further requests use a spare client, and so a new connection.
+ * 2. If nothing arrives for two of the longest steps, the spare client replaces the old one for good.
+ * 3. If any response arrives through the old client before that, the test ends, and the spare client is closed.
+ *
+ * Requests that are under way keep their connection.
  */
 import { connectionLimits as limits } from "../../../support/limits/connections.ts";
 import { after } from "../../lifetime/limited.ts";
@@ -19,7 +25,10 @@ interface Platform {
   readonly Deno?: { readonly createHttpClient?: (options: object) => HttpClient };
 }
 
-/** Synod may hold a renewal for a second. A test after only one step would double the requests of a lock. */
+/**
+ * Synod may hold a renewal for a second. If that counted as overdue, each renewal would cause a test, which is a billed
+ * request.
+ */
 const overdueSteps = 2;
 const testSteps = 2;
 
@@ -49,7 +58,10 @@ class DenoTester implements Tester {
     return client === undefined ? {} : { client };
   }
 
-  /** A short step cannot replace the client for good. On a slow line, a new connection needs three round trips. */
+  /**
+   * With a short step, a slow line looks dead too, and a new connection would cost it three round trips. So this timer
+   * only opens the spare client. The timer of `#send` decides for good.
+   */
   test(stepMs: number): void {
     const request = this.#request ?? this.#send();
 
@@ -63,6 +75,7 @@ class DenoTester implements Tester {
     if (client === this.#client) this.#endTest();
   }
 
+  /** Sends the request for `/livez`. Its signal aborts when the test ends, which also cancels the timers. */
   #send(): AbortController {
     const request = new AbortController();
     this.#request = request;
