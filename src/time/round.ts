@@ -18,7 +18,10 @@ export interface OpenQuestion {
   shift: Interval;
 }
 
-/** A caller whose timers run reports a timeout at once. One that is a whole further timeout late had no timers. */
+/**
+ * While the caller's timers run, a question is dropped after one timeout. If it is still open after two, they have
+ * stopped.
+ */
 const timeoutsUntilAbandoned = 2;
 
 export class Round {

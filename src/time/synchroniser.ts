@@ -112,9 +112,9 @@ export class Synchroniser {
   }
 
   /**
-   * Looks for a jump between our monotonic clock and the machine's wall clock. After one, either the wall clock was
-   * set, or the machine slept while our clock stood still. Nothing tells which, so earlier measurements may be off by
-   * the jump. Call it before `read`, `wake`, `answer` and `failure`.
+   * Looks for a jump between our monotonic clock and the machine's wall clock. A jump means that the wall clock was
+   * set, or that the machine slept while our clock stood still. Nothing tells which, so earlier measurements may be off
+   * by the jump. Call it before `read`, `wake`, `answer` and `failure`.
    * @param since our monotonic clock before the wall clock was read.
    * @returns true if the jump is so large that the time is now unknown.
    */
@@ -220,7 +220,7 @@ export class Synchroniser {
   /** From `waiting` to `polling`: plans a burst of questions for each source that may be asked. */
   #beginRound(now: number): void {
     const { burst, firstBurst, spacingMs, timeoutMs } = this.#settings;
-    // After a failed round or a sleep, the clock asks as often as at its start.
+    // After a failed round or a sleep, each source gets as many questions as in the very first round.
     const burstSize = this.#estimator.hasProblem ? firstBurst : burst;
     const isUrgent = this.#estimator.knownFor(now) <= 0;
 

@@ -98,8 +98,8 @@ export class VirtualClock {
       return "stepped";
     }
 
-    // Spread the error over enough time to keep within the speed limit. A clock that is certainly wrong has a higher
-    // one.
+    // A slew may change the clock's rate by at most `slewPpm`, so a larger error takes longer to correct. If the clock
+    // shows a time outside the measured bounds, the higher limit `hurryPpm` applies.
     const isCertainlyWrong = errorMs > target.below || -errorMs > target.above;
     const maxSlew = (isCertainlyWrong ? hurryPpm : slewPpm) * partsPerMillion;
     const durationMs = Math.max(correctionMs, Math.abs(errorMs) / maxSlew);

@@ -37,8 +37,8 @@ const regions: ClockKind = {
 };
 
 /**
- * Meant for pages with many visitors, so a round runs only every 512 s. A poor measurement then stays in use for long,
- * so a round has four requests. With that number, 30 clocks can still start at once behind one address.
+ * Meant for pages with many visitors, so a round runs only every 512 s. A poor measurement would stay in use for that
+ * long, so a round has four requests. The limit of 120 a minute still lets 30 clocks start at once behind one address.
  */
 const gateway: ClockKind = {
   route: {
@@ -56,7 +56,8 @@ const gateway: ClockKind = {
 export const clockKinds = { regions, gateway } as const;
 
 /**
- * A region's clock may still be starting. The request is repeated until more than half of the regions have answered.
+ * Just after a start, some regions may not answer in time. The error makes the transport repeat the request until more
+ * than half of them do.
  */
 function requireMajority({ json }: ReceivedResponse): void {
   const { regions: all } = json as ClocksJson;

@@ -38,7 +38,8 @@ export interface FirstResponse {
 export const requestTimeoutMs = 4000;
 
 /**
- * A source stands for a position in the list of regions, and not for a name. So it survives a change of the regions.
+ * Creates one source for each time in the first response. A source stands for a position in the list, and not for a
+ * region's name. So the clock keeps working if an operator replaces a region.
  */
 export function sharedSources(
   connection: TimeConnection,
@@ -66,11 +67,11 @@ export function sharedSources(
   };
 
   return first.times.map((_, position) => {
-    // The clock asks a source either `requestsPerRound` questions in a round, or none: it makes no spot checks here, and
-    // these sources never ask it to slow down. So the remainder of this count is a question's index in its round.
+    // With the settings of `running-clock.ts`, a source gets either `requestsPerRound` questions in a round or none, and
+    // none between the rounds. So the remainder of this count is a question's index in its round.
     let questionsAsked = 0;
-    // Every response is passed on, because one request may have the fastest way there, and another the fastest way
-    // back.
+    // The clock gets every response, and not just the fastest. One request may have the fastest way there and another
+    // the fastest way back, and each narrows one bound.
     const ask: TimeSource["ask"] = async (_base, signal) => {
       const indexInRound = questionsAsked % requestsPerRound;
       questionsAsked += 1;

@@ -63,7 +63,8 @@ export class Trend {
   }
 
   /**
-   * The rate changes with the temperature, so measured limits expire after `lifeMs`. Then only `driftPpm` limits it.
+   * The limits of the rate at `now`. A quartz changes its rate with the temperature, so measured limits expire after
+   * `lifeMs`. The wider limits of the setting `driftPpm` then apply again.
    */
   rateLimitsAt(now: number): Interval {
     return now - this.#guess.at <= this.#settings.lifeMs ? this.#rateLimits : assumedRate(this.#settings);
