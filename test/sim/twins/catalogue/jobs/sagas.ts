@@ -38,8 +38,8 @@ export const sagas: readonly Twin[] = [
     rule: "J104",
     wrong: "A retry is refused only if a step has reported its work, so the advice of the log ships a refunded order.",
     file: steering,
-    find: "if (run.work.hasRulesOf0160) return hasCleanUpBegun(run);",
-    replace: "",
+    find: "hasCleanUpBegun(run) || hasFailedAfterCancel(run)",
+    replace: "keepsUndoneStep(run, from) || hasFailedAfterCancel(run)",
     expected: /\[bank\] .* is shipped and not paid/,
   },
   {
@@ -87,8 +87,11 @@ export const sagas: readonly Twin[] = [
     rule: "J31",
     wrong: "A retry from the clean-up of a cancelled run continues the other steps.",
     file: steering,
-    find: 'if (work.hasRulesOf0160) return record.state === "done" ? "wrong-state" : resumeCleanUp(run, first);',
-    replace: "",
+    find: 'return state === "done" ? "wrong-state" : resumeCleanUp(run, first);',
+    replace: `{
+      const error = state === "done" ? null : (run.record.error ?? failureOf(run));
+      if (error !== null) return repeatCleanUp(run, first, error);
+    }`,
     expected: /\[bank\] .* was cancelled, and is shipped/,
   },
   {
