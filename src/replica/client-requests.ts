@@ -1,4 +1,11 @@
-/** Passes a gateway's request to the part of the replica that answers it, at once or in a later event. */
+/**
+ * Passes a client's request, which a gateway has sent on, to the part of the replica that answers it. That part replies
+ * at once or in a later event.
+ *
+ * A replica's store can lag behind the log without knowing. Its "age" is the time since it was last known to be
+ * current. A "barrier" makes it current: the replica asks a majority of the acceptors how far the log goes, and then
+ * applies the log up to there.
+ */
 import { assertNever } from "../support/assert.ts";
 import type { ClientReply, ClientRequest } from "./messages.ts";
 import type { ReplicaParts } from "./parts.ts";
@@ -44,14 +51,14 @@ export function takeClientRequest(
       readers.ask(step, handle, request, mayHaveMoved);
 
       // A replica that has lost its storage has an empty store and knows no acceptor set, like that of a new namespace.
-      // A `local` read would never reveal the loss. So if the store is empty, the replica asks the acceptors in the
-      // background. The read does not wait for that.
+      // A `local` read asks no acceptor, and would never reveal the loss. So if the store is empty, the replica
+      // asks the acceptors in the background. The read does not wait for that.
       if (acceptors.set === null && acceptors.searching === null) readers.confirmIfEmpty(step);
       return;
     }
     case "watch": {
-      // A watch or a claim may wait for a change that this store has missed. A `refresh` is a barrier without a client,
-      // which brings the store up to date.
+      // A watch waits for a change, and a claim for a job. A store that is old may have missed it.
+      // So the replica runs a `refresh`: a barrier for which no client waits.
       const waitsOnOldState = parts.watches.ask(step, handle, request, ageMs);
       if (waitsOnOldState) barriers.join({ type: "refresh" });
       return;
@@ -73,8 +80,9 @@ export function takeClientRequest(
 }
 
 /**
- * An operator's request for the status can carry two orders. `loadUpTo` announces a change of regions, before which this
- * replica must fetch the log up to that slot. `reload` makes the replica replace its rows with a peer's snapshot.
+ * An operator's request for the status can also carry two commands:
+ * - `loadUpTo` announces a change of regions. Before it, this replica must fetch the log up to that slot.
+ * - `reload` makes the replica replace its rows with a peer's snapshot.
  */
 function answerStatus(
   { region, store, leadership, succession, queue, applier }: ReplicaParts,

@@ -1,6 +1,11 @@
 /**
- * Limits the work of one lookup of services: the keys that it passes over, deleted ones included, and the bytes that it
- * reads (SPEC L11). A lookup that exceeds a limit is refused as a whole, and never gets an incomplete page.
+ * Limits the work of one lookup of services (SPEC L11).
+ *
+ * The problem: a replica handles one event at a time, so a lookup that reads very much delays all other requests. Even
+ * a small answer can be costly, because deleted keys stay in the store as history, and a read must pass over them.
+ *
+ * So a lookup reads through a wrapper of the store, which counts the keys passed and the bytes read. Beyond a limit it
+ * throws `LimitExceeded`. The lookup is then refused as a whole, and never returns an incomplete page.
  */
 import type { Store } from "../store/store.ts";
 import type { Lease } from "../store/engine/leases/lease.ts";
@@ -12,13 +17,14 @@ import type { ByteString, LeaseId, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
 import { lastChangeOf } from "./range-changes.ts";
 
-/** The read methods of a store that the registry needs. */
+/** The read methods of a store that the registry (the stored services, nodes and checks) needs. */
 export interface RegistryReads {
   /** The underlying store, if this object only wraps one. Caches are kept for each underlying store. */
   readonly source?: RegistryReads;
   /** The id of the store's Durable Object, if it has one. */
   readonly object?: string | null;
   readonly revision: Revision;
+  /** For checks that the oldest releases have stored. See `migrations/0004-checks-of-all-machines.ts`. */
   readonly registryFormat: { readonly originalRevision: number };
   get(key: ByteString): Entry | null;
   list(listing: Listing): KeyPage | Unreadable;
@@ -57,8 +63,7 @@ export function unlessExceeded<Found>(read: () => Found): Found | null {
 
 /** The reads of a store, which throw `LimitExceeded` once they have together passed too many keys or bytes. */
 function boundedReads(store: Store, maxKeys: number): RegistryReads {
-  // The keys that `lastChange` examines have their own limit, so that finding the index never refuses a lookup.
-  const used = { keys: 0, indexKeys: 0, bytes: 0 };
+  const used = { keys: 0, lastChangeKeys: 0, bytes: 0 };
 
   const count = (prefix: ByteString, atMost: number, after: ByteString = prefix): number => {
     const before = store.examined;
@@ -86,26 +91,26 @@ function boundedReads(store: Store, maxKeys: number): RegistryReads {
       return entry;
     },
     list(listing) {
-      // Counting first refuses a page that lies behind too many deleted keys, before the store passes over them.
-      // The limit is raised by 2, because the store also reads the key before the page and the key after it.
+      // `store.list` would pass over any number of deleted keys to fill its page. So `count` goes first, and throws if
+      // they are too many. It counts 2 more, because the store also reads the key before the page and the key after it.
       const isEmpty = count(listing.prefix, listing.limit + 2, listing.after) === 0;
       if (isEmpty) return { type: "page", entries: [], more: false, revision: store.revision };
       const page = store.list(listing);
       if (page.type === "page") for (const { key, value } of page.entries) addBytes(key.length + value.length);
       return page;
     },
-    // `atMost` limits one call, and `Scanner.hasReadEnough` limits the sum of all calls.
-    stretch: (range, atMost) => store.stretch(range, atMost),
-    // If finding the last change would examine too many keys, the result is the current revision (S5).
+    // This has its own allowance of keys, and never refuses the lookup. Once the allowance is spent, it returns the
+    // current revision, which is a safe upper bound (S5).
     lastChange(range) {
       const before = store.examined;
-      const index = lastChangeOf(store, range, Math.max(0, maxKeys - used.indexKeys));
-      used.indexKeys += store.examined - before;
+      const index = lastChangeOf(store, range, Math.max(0, maxKeys - used.lastChangeKeys));
+      used.lastChangeKeys += store.examined - before;
       return index;
     },
-    // The bounds of the call limit it.
+
+    // The other reads are not counted here. Their callers limit them, as with `Scanner.hasReadEnough`.
+    stretch: (range, atMost) => store.stretch(range, atMost),
     events: (query, bounds) => store.events(query, bounds),
-    // Reads of leases do not count.
     lease: (id) => store.lease(id),
     leases: (after, limit) => store.leases(after, limit),
     leaseKeys: (id, limit, after) => store.leaseKeys(id, limit, after),

@@ -1,8 +1,16 @@
 /**
- * Cache of the services that were read last. After a change many clients ask for the same service, and its instances
- * are read and decoded only once. The history tells which instances and nodes have changed since an entry was made, and
- * only those are read again. The result equals what a new read would return (SPEC S25). All stores of an isolate share
- * the cache's memory, but no entries.
+ * Keeps the services that were read last, decoded and with their health (SPEC S25).
+ *
+ * The problem: after one instance has changed, many clients ask for the same service, which may have thousands of
+ * instances. So a lookup starts from the cached snapshot, and gets the same result as from a new read:
+ *
+ * | Since the snapshot was made                       | The lookup reads                  |
+ * | ------------------------------------------------- | --------------------------------- |
+ * | nothing on which it depends has changed           | no instance                       |
+ * | the store's history tells which keys have changed | the changed instances and nodes   |
+ * | the history cannot tell, or there is no snapshot  | all that may have changed         |
+ *
+ * Several replicas may run in one isolate. They share the cache's memory, but no entries.
  */
 import type { ByteString, Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
@@ -18,7 +26,10 @@ import { basisOf, Reader, type EarlierRead, type LookupBasis } from "./reader.ts
 export interface ServiceSnapshot extends LookupBasis, EarlierRead {
   /** The store's revision when the snapshot was last known to be current. */
   readonly revision: Revision;
-  /** The last change of the service's own keys. `index` also covers its nodes, and the targets of its alias checks. */
+  /**
+   * The last change of the service's own keys. `index` can be later, because health also depends on other keys: those
+   * of the nodes, and those of the instances whose status an alias check copies.
+   */
   readonly ownLastChange: Revision;
   /** The stored size of the instances. */
   readonly bytes: number;
@@ -33,8 +44,8 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
   const { revision } = reads;
   if (cached?.revision === revision) return cached;
 
-  // The store has changed, but perhaps in other keys. The same views are then returned, and need not be encoded again,
-  // because equal indexes mean equal answers (S5).
+  // The store has changed, but perhaps only in keys on which this service does not depend (S5). The lookup then gets
+  // the same objects as before, so their encodings can be reused too.
   const ownLastChange = reads.lastChange(keys.serviceRange(service));
   const hasSameOwnKeys = cached?.ownLastChange === ownLastChange;
   if (hasSameOwnKeys && basisOf(reads, cached.ranges).index === cached.index) {
@@ -42,8 +53,7 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
     return cached;
   }
 
-  const changes = cached === null ? null : changesSince(reads, cached.ranges, cached.revision, cached.stored.length);
-  const changedKeys = changes?.map(({ key }) => key) ?? null;
+  const changedKeys = cached === null ? null : keysChangedSince(reads, cached);
   const reader = new Reader(reads);
 
   // If only a node or the target of an alias has changed, the instances need not be decoded again.
@@ -51,11 +61,11 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
   const views =
     cached === null || changedKeys === null
       ? reader.views(service, stored)
-      : reader.updatedViews(service, stored, cached, new Set(changedKeys.flatMap((key) => keys.nodeOfRow(key) ?? [])));
+      : reader.updatedViews(service, stored, cached, nodesAmong(changedKeys));
 
   const { nodes } = reader;
   const [bytes, nodeBytes] = [sizeOfAll(stored), sizeOfAll([...nodes.values()])];
-  // A service that grows step by step must not pass the limit that applies to a new read.
+  // An update reads few bytes, however large the service has become. The limit of a new read must still apply.
   if (bytes > limits.services.lookupReadBytes) throw new LimitExceeded();
 
   const basis = basisOf(reads, reader.ranges());
@@ -63,6 +73,15 @@ export function snapshotOf(reads: RegistryReads, service: ServiceName): ServiceS
   cache.set(service, snapshot);
   return snapshot;
 }
+
+/** Null if the history no longer has the changes, or if there are more changes to examine than instances to read. */
+function keysChangedSince(reads: RegistryReads, cached: ServiceSnapshot): readonly ByteString[] | null {
+  const changes = changesSince(reads, cached.ranges, cached.revision, cached.stored.length);
+  return changes?.map(({ key }) => key) ?? null;
+}
+
+const nodesAmong = (changedKeys: readonly ByteString[]): ReadonlySet<string> =>
+  new Set(changedKeys.flatMap((key) => keys.nodeOfRow(key) ?? []));
 
 /** @param changedKeys the keys that have changed since `cached` was read. Null if they are unknown. */
 function decodeInstances(
@@ -74,10 +93,13 @@ function decodeInstances(
   if (cached === null || changedKeys === null) return decoder.allOf(service);
   const refs = changedKeys.flatMap((key) => keys.serviceKeyOf(key)?.ref ?? []).filter((ref) => ref.service === service);
   // One pass over a service is several times cheaper for each instance than a read of its own.
-  return 4 * refs.length > cached.stored.length ? decoder.allOf(service) : decoder.updated(cached.stored, refs);
+  const hasManyChanges = refs.length > cached.stored.length / 4;
+  return hasManyChanges ? decoder.allOf(service) : decoder.updated(cached.stored, refs);
 }
 
 const sizeOfAll = (all: readonly { readonly bytes: number }[]): number => all.reduce((sum, one) => sum + one.bytes, 0);
+
+// --- where the snapshots are kept ---
 
 const cachesByStore = new WeakMap<RegistryReads, ServiceCache>();
 
@@ -93,11 +115,14 @@ interface CachedService {
   readonly snapshot: ServiceSnapshot;
 }
 
-/** The entries of all stores in this isolate. `ServiceCache.set` limits them. A weight of 1 is 1 byte of memory. */
+/** The entries of all stores in this isolate, weighed in bytes. `ServiceCache.set` limits their total. */
 const entries = isolateBudget.createCache<CachedService>(Infinity, Infinity, 1);
 let unnamedStores = 0;
 
-/** One character above U+00FF doubles the memory of a whole text, so each stored byte counts twice. */
+/**
+ * Small instances have a fixed cost each. For large ones, each stored byte counts twice, because one character above
+ * U+00FF makes JavaScript use two bytes for each character of that text.
+ */
 const estimateMemory = ({ stored, bytes, nodeBytes }: ServiceSnapshot): number =>
   Math.max((1 + stored.length) * limits.services.cachedInstanceBytes, 2 * (bytes + nodeBytes));
 
@@ -106,8 +131,8 @@ export class ServiceCache {
   readonly #prefix: string;
 
   /**
-   * @param replica the id of the store's Durable Object. The platform gives no notice of an eviction. So each start
-   * uses the same keys, and replaces the entries of the start before it.
+   * @param replica the id of the store's Durable Object. Cloudflare stops an object without notice, so its entries stay
+   * behind. With this id in their keys, the object's next start replaces them instead of adding to them.
    */
   constructor(replica: string | null) {
     if (replica === null) unnamedStores += 1;
@@ -123,7 +148,10 @@ export class ServiceCache {
     return null;
   }
 
-  /** A service above `cachedServiceBytes` evicts all others. One above the isolate's `cacheRoom` is not cached. */
+  /**
+   * Evicts other services until the total is within `cachedServiceBytes`. A service that is larger than that is kept
+   * alone, unless the isolate has no memory for it.
+   */
   set(service: ServiceName, snapshot: ServiceSnapshot): void {
     const key = this.#prefix + service;
     const bytes = estimateMemory(snapshot);

@@ -1,7 +1,11 @@
 /**
- * Health: combines check states. An instance has the worst status of its own checks and its node's checks, and is
- * passing without any. A check without a stored state is critical: the state of a ttl check is deleted when its ttl
- * ends. Pure.
+ * The rules by which checks give an instance its health. Pure.
+ *
+ * An instance has the worst status of its own checks and its node's checks, and is passing without any. A check gets
+ * its status in one of three ways:
+ * - Usually its last result is stored, as its "state".
+ * - A check without a stored state is critical. That is how a ttl check fails: its state is deleted when its ttl ends.
+ * - An alias check copies the status of its target, which is another instance or a node.
  */
 import type { Revision } from "../support/brand.ts";
 import { maintenanceCheck, nodeMaintenanceCheck } from "./keys.ts";
@@ -15,10 +19,10 @@ import type {
   Lookup,
 } from "./model.ts";
 
-const order: readonly CheckStatus[] = ["passing", "warning", "critical"];
+const bestToWorst: readonly CheckStatus[] = ["passing", "warning", "critical"];
 
 export const worstOf = (statuses: Iterable<CheckStatus>): CheckStatus =>
-  order[Math.max(0, ...[...statuses].map((status) => order.indexOf(status)))] ?? "critical";
+  bestToWorst[Math.max(0, ...[...statuses].map((status) => bestToWorst.indexOf(status)))] ?? "critical";
 
 export interface StoredState extends CheckState {
   readonly createRevision: Revision;
@@ -27,7 +31,7 @@ export interface StoredState extends CheckState {
 
 export type Revisions = Pick<StoredState, "createRevision" | "modRevision">;
 
-/** Copies the revisions alone, so that a cached service does not keep the bytes of its entries. */
+/** Callers pass a whole entry of the store. Only the revisions are copied, so that a cache does not keep its value. */
 export const revisionsOf = ({ createRevision, modRevision }: Revisions): Revisions => ({ createRevision, modRevision });
 
 /** The state of a ttl check that its owner has not renewed in time. */
@@ -38,9 +42,11 @@ const missingState = (kind: CheckDefinition["kind"]): CheckState =>
   kind === "ttl" ? expiredState : { status: "critical", output: "" };
 
 /**
- * An alias check copies the status of another instance, so it needs no state of its own. Its state can instead store a
- * pin: the name of the service that this other instance must belong to (SPEC Z31). The output then begins with this
- * text.
+ * An alias check names its target by node and instance, without a service. An API token that may read only some
+ * services could use it to learn the health of any other. So its alias is "pinned" to one service, and a target in
+ * another service counts as missing (SPEC Z31).
+ *
+ * An alias check has no result of its own to store. So its state holds the pin: this text, then the service's name.
  */
 const pinMark = "\0service ";
 export const pinnedTo = (service: string): CheckState => ({ status: "critical", output: `${pinMark}${service}` });
@@ -76,6 +82,7 @@ function aliasState(statuses: readonly CheckStatus[] | null): CheckState {
   return { status, output: `its target is ${status}` };
 }
 
+/** A check that nothing runs. Its state changes only when it is written. */
 const plain = (check: CheckDefinition["check"], name: string): CheckDefinition => ({
   kind: "plain",
   check,
@@ -96,7 +103,10 @@ export const isInMaintenance = ({ states, nodeStates }: InstanceView): boolean =
     ({ definition, status }) => status === "critical" && /^_(service|node)_maintenance/.test(definition.check),
   );
 
-/** Whether the Checker, which runs health checks, must run this one, or remove its instance after a long failure. */
+/**
+ * Whether the Checker, the Durable Object that runs health checks, has work with this one. It runs `http` and `tcp`
+ * checks. It also removes an instance whose check has failed for `deregisterAfterMs`, unless that is a ttl check.
+ */
 export const needsChecker = ({ kind, deregisterAfterMs }: CheckDefinition): boolean =>
   kind === "http" || kind === "tcp" || (kind !== "ttl" && deregisterAfterMs !== null);
 

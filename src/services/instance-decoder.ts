@@ -1,6 +1,9 @@
 /**
- * InstanceDecoder: reads instances, with the states of their checks, from the keys of their service. The result depends
- * on no node and on no other service. `reader.ts` adds the health, which does.
+ * Reads the instances of a service from the store.
+ *
+ * An instance is spread over several keys: one has its record, with the definitions of its checks, and others have the
+ * states (latest results) of those checks. The decoder joins them into a `StoredInstance`. That depends on no node and
+ * on no other service, so `cache.ts` can keep it while they change. `reader.ts` adds the health, which needs both.
  *
  * Never reads a clock: whether a lease has ended is known from the log.
  */
@@ -21,8 +24,8 @@ export interface StoredInstance {
   readonly revisions: Revisions;
   readonly checks: readonly StoredCheck[];
   /**
-   * True if the lease of the instance or of one of its states has run out, but is kept because renewals of most other
-   * leases in its group are missing too (SPEC H1).
+   * When most instances of a region stop renewing their leases at once, the network is the likely cause. The store then
+   * keeps their expired leases for a while, as "suspect" (SPEC H1). True if the instance or one of its states has one.
    */
   readonly suspect: boolean;
   /** The size of its keys and their values. */
@@ -45,7 +48,8 @@ export class InstanceDecoder {
     const stateBytesById = new Map<string, number>();
     const instances: StoredInstance[] = [];
 
-    // One pass is enough, because all states of a service sort before its instances.
+    // The keys of all states sort before those of the records. So one pass first collects the states, and then meets
+    // each record with its states at hand.
     for (const entry of this.#scanner.each(keys.serviceRange(service).key)) {
       const key = keys.serviceKeyOf(entry.key);
       if (key === null) continue;
@@ -78,12 +82,16 @@ export class InstanceDecoder {
    */
   updated(known: readonly StoredInstance[], changed: readonly InstanceRef[]): readonly StoredInstance[] {
     const instances = [...known];
-    for (const [key, ref] of new Map(changed.map((one) => [keys.instanceKey(one), one]))) {
+    const changedByKey = new Map(changed.map((ref) => [keys.instanceKey(ref), ref]));
+    for (const [key, ref] of changedByKey) {
       const at = positionOf(instances, key);
       const old = instances[at];
-      const replaced = old !== undefined && keys.instanceKey(old.ref) === key ? 1 : 0;
-      const instance = this.#read(ref);
-      instances.splice(at, replaced, ...(instance === null ? [] : [instance]));
+      const wasKnown = old !== undefined && keys.instanceKey(old.ref) === key;
+      const current = this.#read(ref);
+
+      if (wasKnown && current !== null) instances[at] = current;
+      else if (wasKnown) instances.splice(at, 1);
+      else if (current !== null) instances.splice(at, 0, current);
     }
     if (instances.length > limits.services.lookupInstances) throw new LimitExceeded();
     return instances;
@@ -115,11 +123,12 @@ export class InstanceDecoder {
    * only the node and the instance. So the keys under that lease lead to it.
    */
   #refByLease(node: NodeName, instance: InstanceName): InstanceRef | null {
-    // The lease also holds keys of an index, which sort before all services. So the search begins where services begin.
+    // The lease also holds keys that name no service. They sort before all services, so the search begins after them.
     const [key] = this.#reads.leaseKeys(keys.instanceLease({ node, instance }), 1, keys.allServices.key);
     return key === undefined ? null : (keys.serviceKeyOf(key)?.ref ?? null);
   }
 
+  /** Completes one record with the states of its checks, which it reads from the store. */
   #withStates(ref: InstanceRef, stored: StoredRecord, instanceEntry: Entry): StoredInstance {
     const states = new Map<string, InstanceState>();
     let suspect = this.#isSuspect(keys.instanceLease(ref));
@@ -138,6 +147,7 @@ export class InstanceDecoder {
     return { ref, record: stored.record, revisions: revisionsOf(instanceEntry), checks, suspect, bytes };
   }
 
+  /** A state may have another lease than its instance, so that it can expire by itself. */
   #hasSuspectLeaseOfItsOwn({ lease }: Entry, ref: InstanceRef): boolean {
     return lease !== null && lease !== keys.instanceLease(ref) && this.#isSuspect(lease);
   }

@@ -1,6 +1,10 @@
 /**
- * Lookups: finds the instances of a service, one instance, or one check in a replica's store. `listings` has the lists
- * of all services, nodes and checks. Each answer includes its `LookupBasis`, so that a client can wait for a change.
+ * Answers lookups from a replica's store: the instances of a service, one instance, or one check. The folder `listings`
+ * has the lists of all services, nodes and checks.
+ *
+ * A client may want to wait until an answer changes. So each answer has a `LookupBasis`: the `ranges` of keys from
+ * which it was computed, and their last change, which is called its `index`.
+ *
  * Called by `src/replica/reads/query.ts`, within the limits of `bounded-reads.ts`. Never writes.
  */
 import { limits } from "../support/limits.ts";
@@ -31,6 +35,7 @@ export interface InstancesFound extends LookupBasis {
   readonly instances: readonly InstanceView[];
   /** The nodes on which these instances run. */
   readonly nodes: readonly NodeView[];
+  /** True if further instances did not fit into the answer. */
   readonly more: boolean;
 }
 
@@ -66,7 +71,7 @@ export interface InstanceFound extends LookupBasis {
 export function findInstance(reads: RegistryReads, node: NodeName, name: InstanceName): InstanceFound {
   const reader = new Reader(reads);
   const instance = reader.instance(node, name);
-  // The instance may be registered under any service later, so the answer depends on all of them.
+  // A missing instance may later be registered under any service, so that answer depends on all services.
   if (instance === null) return { instance: null, nodes: [], ...basisOf(reads, [keys.allServices]) };
   return { instance, nodes: reader.nodesOf([instance]), ...basisOf(reads, reader.ranges()) };
 }
@@ -87,8 +92,8 @@ export function findCheck(reads: RegistryReads, node: NodeName, name: CheckName)
     return { check, instance: null, ...basisOf(reads, reader.ranges()) };
   }
 
-  // The current revision serves as the index, because finding a service's last change costs a pass over all its keys.
-  // This lookup serves heartbeats, whose clients never see the index.
+  // The exact index would cost a pass over all keys of the service. This lookup serves heartbeats, whose clients never
+  // see the index. So the current revision stands in for it.
   const index = reads.revision;
   for (const candidate of instancesThatMayHave(reads, node, name)) {
     const instance = reader.instance(node, candidate);
@@ -100,7 +105,10 @@ export function findCheck(reads: RegistryReads, node: NodeName, name: CheckName)
   return { check: null, instance: null, index, ranges: [keys.allServices, keys.nodeChecksRange(node)] };
 }
 
-/** The instances that a check's name suggests, and then the instance that is stored for that name, if any. */
+/**
+ * A check's name usually tells its instance: `service:web-1` belongs to `web-1`. For other names, the registry has a
+ * key that leads from the check to its instance. Both are only candidates, which the caller verifies.
+ */
 function instancesThatMayHave(reads: RegistryReads, node: NodeName, check: CheckName): readonly InstanceName[] {
   const suggested = keys.instancesNamedBy(check);
   const entry = reads.get(keys.checkIndexKey(node, check));

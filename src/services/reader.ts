@@ -1,9 +1,11 @@
 /**
- * Reader: gives instances and nodes their health. An instance has the worst status of its own checks and of its node's
- * checks. An alias check copies the status of its target, which is another instance or a node.
+ * Gives instances and nodes their health, and notes on which keys that health depends. Each lookup has its own Reader.
  *
- * So an answer may depend on the keys of several services and nodes. The Reader notes each one that it reads, and
- * `ranges` returns their keys, so that a client can wait for a change. Each lookup creates its own Reader.
+ * An instance has the worst status of its own checks and of the checks of its node (its machine). An alias check copies
+ * the status of its target, which is another instance or a node. A "view" is a record with its current status.
+ *
+ * The problem: a client that waits for a change must hear of it wherever it happens, also in a node or in another
+ * service. So the Reader notes each service and node that it reads, and `ranges` returns their keys.
  */
 import { revision, type Revision } from "../support/brand.ts";
 import { limits } from "../support/limits.ts";
@@ -69,7 +71,10 @@ export class Reader {
   readonly #services = new Set<ServiceName>();
   /** By their names in lower case. */
   readonly #nodes = new Map<string, NodeWithChecks>();
-  /** Nodes that an earlier Reader has read. They count as read only once `node` is asked for them. */
+  /**
+   * Nodes of an earlier Reader that are still current. `node` takes them from here instead of the store. They are kept
+   * apart from `#nodes`, because the answer no longer depends on a node whose instances have all left.
+   */
   readonly #unchangedNodes = new Map<string, NodeWithChecks>();
   /** True if a wanted instance was not found. It could appear in any service, so the answer depends on all of them. */
   #missedInstance = false;
@@ -108,7 +113,7 @@ export class Reader {
     const earlierViews = new Map(earlier.stored.map((instance, at) => [instance, earlier.views[at]]));
     return stored.map((instance) => {
       const view = earlierViews.get(instance);
-      // The names in keys are in lower case.
+      // This name comes from a key, so it is in lower case. `this.node` also notes that the answer depends on the node.
       const { node } = instance.ref;
       const hasSameNode = this.node(node) === this.#unchangedNodes.get(node);
       return view !== undefined && hasSameNode && !hasAlias(view) ? view : this.withHealth(instance);
@@ -128,7 +133,7 @@ export class Reader {
     return stored;
   }
 
-  /** Does not note the instance's own service for `ranges`. */
+  /** The view of an instance. This notes its node for `ranges`, but not its service: the caller must cover that. */
   withHealth(stored: StoredInstance): InstanceView {
     const { ref, record, revisions, suspect } = stored;
     const node = this.node(ref.node).view;
@@ -153,7 +158,8 @@ export class Reader {
     const { checks } = this.node(ref.node);
     if (!keys.sameNode(ref.node, keys.agentNode)) return checks;
 
-    // Many machines share `agentNode`, the default node, so its checks do not count, except for legacy ones (SPEC S12).
+    // An instance that names no node is on `agentNode`. Many machines share that node, so one failing check there must
+    // not fail them all. Only checks that the oldest releases have stored still count (SPEC S12).
     return checks.filter((check) => this.#legacyAgentChecks.countsFor(check, revisions));
   }
 
@@ -264,7 +270,7 @@ const statusOf = ({ status }: CheckView): CheckStatus => status;
 
 export const nodeView = (record: NodeRecord, entry: Entry): NodeView => ({ ...record, ...revisionsOf(entry) });
 
-/** The view of a node that is not registered. Only `agentNode` has one. */
+/** The view of a node that is not registered. Only the default node, `agentNode`, exists without a registration. */
 export const implicitNode = (node: NodeName): NodeView | null =>
   keys.sameNode(node, keys.agentNode)
     ? { ...agentRecord, createRevision: revision(1), modRevision: revision(1) }

@@ -1,9 +1,10 @@
 /**
- * Scanner: reads ranges of the registry page by page, and counts what it has read. Each lookup has its own.
+ * Reads ranges of keys for a lookup of services, page by page, and counts what it has read. Each lookup has its own.
  *
- * A deleted key stays in the store as history, and passing over it costs work. There are two ways to read a range:
+ * The problem: a deleted key stays in the store as history, and passing over it costs work. After many instances have
+ * come and gone, a range can have very many deleted keys between two live ones. There are two ways to read it:
  * - `each` and `next` skip deleted keys. If these are too many, `bounded-reads.ts` refuses the whole lookup.
- * - `walk` is never refused. It lets its caller stop among deleted keys, and continue there on the next page.
+ * - `walk` is never refused. Its caller can end its page among deleted keys, and continue there on the next page.
  */
 import { assert } from "../support/assert.ts";
 import type { ByteString } from "../support/brand.ts";
@@ -44,8 +45,10 @@ export class Scanner {
   }
 
   /**
-   * Yields the entries of a range, which it reads in stretches of a limited number of keys, deleted ones included. If a
-   * stretch ends with a deleted key, it also yields that key, with `entry` null, as a place at which to stop.
+   * Yields the entries of a range. It reads them in "stretches": runs of a limited number of keys, deleted or not.
+   *
+   * A stretch may have only deleted keys, and the caller must still get a chance to stop. So if a stretch ends with a
+   * deleted key, that key is yielded too, with `entry` null.
    * @param firstStretchKeys small for a caller that needs only the first entries. Each further stretch is twice as
    * long, up to a page.
    */

@@ -1,6 +1,11 @@
 /**
- * Selection: filters and orders a service's instances. Random orders depend only on the seed of the lookup, so every
- * replica returns the same answer for the same question. Pure.
+ * Turns all instances of a service into the answer to one lookup: filters them, chooses a region if the lookup has a
+ * failover list, orders them, and cuts out a page. Pure.
+ *
+ * Equal lookups must get equal answers from every replica. So a random order depends only on the lookup's seed.
+ *
+ * An instance is "suspect" if its lease has run out together with most others of its region (SPEC H1). It may be dead
+ * or only cut off, so it is still listed, but other instances are preferred.
  */
 import { limits } from "../support/limits.ts";
 import { onceForEach } from "../support/memory/once-for-each.ts";
@@ -38,7 +43,7 @@ function matches(instance: InstanceView, { health, tags, notTags, meta, regions 
   );
 }
 
-/** Keeps only the first region of the failover list that has instances for traffic. */
+/** A failover list names regions in the order of preference. Keeps the first whose instances can take traffic. */
 function afterFailover(found: readonly InstanceView[], { failover }: Lookup): readonly InstanceView[] {
   if (failover.length === 0) return found;
   const usable = forTraffic(found.filter(({ region }) => failover.includes(region)));
@@ -48,18 +53,17 @@ function afterFailover(found: readonly InstanceView[], { failover }: Lookup): re
 
 /** Leaves out the instances that are suspect or have the weight 0, unless no other remains (SPEC S4). */
 function forTraffic(found: readonly InstanceView[]): readonly InstanceView[] {
-  // A critical instance has no weight. Only a lookup that asks for such instances finds them.
+  // A critical instance always has the weight 0. It still stays, because the lookup has asked for such instances.
   const wanted = found.filter((one) => !one.suspect && (one.status === "critical" || weightInUse(one) > 0));
   return wanted.length > 0 ? wanted : found;
 }
 
-/** Suspect instances come last, because clients use the first ones. Only the order of names does not move them. */
+/** Clients use the first instances, so suspect ones come last. The order by name stays, for its cursor's sake. */
 function orderedWithSuspectsLast(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {
   if (order.type === "name") return found;
-  return [false, true].flatMap((isSuspect) => {
-    const part = found.filter(({ suspect }) => suspect === isSuspect);
-    return ordered(part, order);
-  });
+  const trusted = found.filter(({ suspect }) => !suspect);
+  const suspects = found.filter(({ suspect }) => suspect);
+  return [...ordered(trusted, order), ...ordered(suspects, order)];
 }
 
 function ordered(found: readonly InstanceView[], order: Lookup["order"]): readonly InstanceView[] {
@@ -67,6 +71,7 @@ function ordered(found: readonly InstanceView[], order: Lookup["order"]): readon
     case "name":
       return found;
     case "near": {
+      // `order.regions` has the nearest region first. The sort is stable, so each region keeps its shuffled order.
       const shuffled = order.seed === undefined ? found : byWeight(found, order.seed);
       const distanceRank = ({ region }: InstanceView): number => {
         const rank = order.regions.indexOf(region);
@@ -101,6 +106,7 @@ function byWeight(found: readonly InstanceView[], seed: number): readonly Instan
 
 /** The instances after the cursor, as many as the limit and the size of an answer allow, but at least one. */
 function pageOf(found: readonly InstanceView[], { order, after, limit }: Lookup): Selected {
+  // Only the order by name has further pages.
   const from = after === null || order.type !== "name" ? 0 : found.findIndex((one) => isAfter(one, after));
   const remaining = from < 0 ? [] : found.slice(from);
 

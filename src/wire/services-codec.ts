@@ -1,6 +1,12 @@
 /**
- * Codec for lookups of the service registry and their results, as parts of messages between the gateway and a replica.
- * Instances are encoded as they are stored, next to the states of their health checks. Upholds W1 and S25.
+ * Encodes and validates lookups of services and their results, for the messages between a gateway and a replica.
+ * Upholds W1 and S25.
+ *
+ * Each kind of value has a schema, which validates and decodes it, and a `pack` function, which encodes it. A result
+ * can have thousands of instances, so these are tuples without field names, and their records stay as stored.
+ *
+ * Most instances are the same from one lookup to the next. So the replica keeps recent encodings (`packInstanceOnce`),
+ * and the gateway keeps recent decodings (`instanceDecodedOnce`).
  */
 import * as v from "valibot";
 import { textOf, utf8 } from "../support/bytes.ts";
@@ -191,16 +197,20 @@ const packInstance = (one: InstanceView) => [
   one.modRevision,
 ];
 
-/** A replica returns the same views until their service changes. Its cache holds more views than are kept encoded. */
+/**
+ * A replica returns the same object for an instance until it changes, so the encoding can be kept with that object. The
+ * replica may cache very many instances, so `maxWeight` limits the encodings to the size of two answers.
+ */
 const packInstanceOnce = onceForEach(packInstance, { maxWeight: 2 * limits.services.lookupBytes, weightOf: sizeOf });
 
 /**
  * The instances of recent lookups. The key is an instance's whole encoding, so an entry cannot be stale.
- * A gateway keeps each as received, decoded and as JSON, with up to two bytes a character.
+ * The memory is estimated as 3 * 2 bytes for each character: a gateway keeps three copies (as received, decoded, and as
+ * the JSON of its response), with up to two bytes a character.
  */
 const decodedInstances = isolateBudget.createCache<InstanceView>(Infinity, limits.services.lookupBytes, 3 * 2);
 
-/** Returns the same view for the same encoding, so that the gateway can also keep what it derives from the view. */
+/** Returns the same object for the same encoding, so that the gateway can also reuse the JSON that it made of it. */
 const instanceDecodedOnce = readBy((packed): InstanceView | null => {
   const encoding = encodingOf(packed);
   if (encoding === null) return null;
@@ -255,6 +265,7 @@ const packLocatedCheck = (one: LocatedCheck) => [
   packCheck(one.view),
 ];
 
+/** What each result has, so that a client can wait for a change: the keys that it depends on, and their last change. */
 const basis = {
   index: revisionSchema,
   ranges: v.pipe(v.array(readBy(readRange, "a range")), v.maxLength(limits.services.lookupRanges + 8)),

@@ -1,7 +1,18 @@
 /**
- * Readers: holds each read until the store is fresh enough, and then serves or refuses it. A read waits for a barrier,
- * which asks a majority of acceptors for the last slot in which they voted. The barrier is met once the store has
- * applied that slot. The replica's own tasks wait for barriers here, too. Upholds R1-R4, R19, R20 and F6.
+ * Holds each read until the store is fresh enough, and then serves or refuses it. Upholds R1-R4, R19, R20 and F6.
+ *
+ * The problem: a replica's store can lag behind the log without knowing. A "barrier" (Raft's read index) finds out: it
+ * asks a majority of the acceptors for the last slot in which they voted. The barrier is met once the store has applied
+ * that slot. The store's "age" is the time since it was last known to be current.
+ *
+ * | A read that is | Needs no barrier if                                                         |
+ * | -------------- | --------------------------------------------------------------------------- |
+ * | `linearizable` | its gateway has had one run for it in advance                               |
+ * | `session`      | the store has the revision that the client has seen                         |
+ * | `local`        | it has no `max-age`, or the store's age is within it                        |
+ *
+ * A read of a past revision needs none either. All others join a barrier (`ask`). After each event, the replica calls
+ * `startBarriers`, `serveReady` and `expire`. Its own tasks wait for barriers here, too.
  */
 import { instant, type Instant } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
@@ -27,8 +38,8 @@ export interface ClientReader extends TimedReader {
   readonly type: "client";
   readonly handle: number;
   readonly request: ReadRequest | OverQuota;
-  /** True if its barrier had started before the read arrived. The barrier's end then proves only the store's age. */
-  readonly follows?: boolean;
+  /** True if the read has joined a barrier that was already under way. That barrier may turn out too old for it. */
+  readonly joinedLate?: boolean;
 }
 
 /** The places in which readers wait. */
@@ -41,7 +52,7 @@ interface Waits {
 /** A request that waits for a barrier. */
 export type Reader =
   | ClientReader
-  /** Finds out which ballots the acceptors have promised. */
+  /** Finds the leader: the acceptors' answers tell whose ballot they have promised. */
   | { readonly type: "locate" }
   /** Brings the state up to date before leases are ended. */
   | { readonly type: "expiry" }
@@ -62,10 +73,11 @@ export class Readers {
   readonly #leadership: Leadership;
   readonly #expiry: Expiry;
   readonly #batches: Batches;
-  /** Readers that wait for the lookup of the acceptor set. */
+  /** Readers that wait while the replica searches for its acceptors. */
   #aside: readonly Reader[] = [];
-  /** When the lookup of the acceptor set was sent. */
+  /** When that search began. */
   #asideAt = instant(0);
+  /** Under load, it delays a barrier a little, so that more reads share it. */
   readonly #pacing = new RequestPacing(limits.log.barrierGapMs);
   /** True if the last barrier has failed, or has taken at least `slowMs`. */
   #wasSlow = false;
@@ -90,9 +102,10 @@ export class Readers {
   // --- a read arrives ---
 
   /**
-   * Serves a client's read: at once if the store is fresh enough, otherwise after a barrier. A write that seems to
-   * exceed the namespace's storage quota (`OverQuota`) also waits here for a barrier before it is refused, because this
-   * replica may not have applied a deletion, a higher quota or an earlier attempt of the write yet (O4).
+   * Serves a client's read: at once if the store is fresh enough, otherwise after a barrier.
+   *
+   * A write that seems to exceed the storage quota (`OverQuota`) comes here too. This replica may have missed a
+   * deletion, a higher quota or an earlier attempt of that write. So the write is refused only after a barrier (O4).
    * @param mayBeElsewhere true if the namespace may have moved to other regions, so this store gets no updates (M22).
    */
   ask(step: Step, handle: number, request: ReadRequest | OverQuota, mayBeElsewhere = false): void {
@@ -106,14 +119,15 @@ export class Readers {
 
     const reader = { type: "client", handle, request, until: instant(step.now + limits.log.readMs) } as const;
     if (!mayBeElsewhere && this.#hasHadBarrier(step.now, request)) return this.#serveAfterBarrier(step, reader);
-    if (!mayBeElsewhere && this.#followRunningBarrier(step, reader)) return;
+    if (!mayBeElsewhere && this.#joinRunningBarrier(step, reader)) return;
     this.#pacing.requestArrived(step);
     this.#barriers.join(reader);
   }
 
   /**
-   * R20: true if this replica has run the read's barrier already, while the gateway checked the API token. The replica
-   * may have restarted since, with other rows. It has then no age until it has completed a later barrier.
+   * While a gateway checks a read's API token, it can already have this replica run a barrier. The read then carries
+   * the barrier's slot as `readIndex`, and needs no second one (R20). But the replica may have restarted in between,
+   * with other rows. Its age is then null until it has met a new barrier, so the index does not count.
    */
   #hasHadBarrier(now: Instant, request: ReadRequest | OverQuota): boolean {
     const readIndex = request.type === "read" ? readIndexOf(request) : undefined;
@@ -125,13 +139,13 @@ export class Readers {
    * during the round trip would cause a further barrier.
    * @returns false if the read needs a barrier of its own.
    */
-  #followRunningBarrier(step: Step, reader: ClientReader): boolean {
+  #joinRunningBarrier(step: Step, reader: ClientReader): boolean {
     const { slowMs } = limits.log;
     const maxAgeMs = maxAgeOf(reader.request);
     if (maxAgeMs === null || maxAgeMs < slowMs) return false;
-    // A slow barrier would be too old at its end, and the read would wait twice.
+    // If barriers are slow now, this one may be older than `max-age` when it ends. The read would then wait twice.
     if (this.#wasSlow) return false;
-    return this.#barriers.follow({ ...reader, follows: true }, step.now - slowMs);
+    return this.#barriers.follow({ ...reader, joinedLate: true }, step.now - slowMs);
   }
 
   #freshEnough(now: Instant, { consistency, query }: ReadRequest): boolean {
@@ -149,10 +163,11 @@ export class Readers {
   }
 
   #serve(step: Step, handle: number, { query, consistency }: ReadRequest): void {
-    // This reply waits until the store's rows are durable. Otherwise a restart could undo what the client saw (D1).
+    // The store's newest rows may not be durable yet, so a restart could undo what the client saw. `restsOnRows` delays
+    // the reply until they are (D1). What a linearizable read sees is already durable at the acceptors.
     if (consistency.type !== "linearizable") step.restsOnRows = true;
 
-    // A batch may ask for a thousand large values. Those that cannot fit its reply are not read.
+    // A client's batch of reads may ask for a thousand large values. Those that cannot fit into its reply are not read.
     const room = this.#batches.remainingRoom(handle);
     if (room !== null && query.type === "get" && this.#store.hasLongerValue(query.key, room))
       return this.#fail(step, handle, "too-large", replyIsFull);
@@ -166,6 +181,8 @@ export class Readers {
     if (result === null) {
       return this.#fail(step, handle, "overloaded", "too many reads of large ranges are waiting at this replica");
     }
+
+    // Keys that have moved to another namespace are outdated here, and are left out (O11).
     const shown = withoutMovedKeys(this.#store, query, result, (further) => answer(this.#store, further, step.logNow));
     step.examinedByReads += this.#store.examined - examined;
 
@@ -190,7 +207,7 @@ export class Readers {
     if (isUnconfirmed && this.#barriers.readers === 0) this.#barriers.join({ type: "refresh" });
   }
 
-  /** Asks further acceptors for the open barriers, and starts a barrier for all waiting readers, if one may start. */
+  /** Asks further acceptors where a running barrier needs them. Starts one for all waiting readers, if it may. */
   startBarriers(step: Step): void {
     // These reads have waited for the deletion of expired keys, and now need another barrier.
     for (const reader of this.#ttlWaits.takeReady(step)) {
@@ -211,8 +228,8 @@ export class Readers {
 
   /**
    * Serves all readers whose barrier is met.
-   * @param othersMayHelp false if no peer could supply what this replica lacks. Clients then keep waiting here, because
-   * only waiting readers make the replica ask the acceptors.
+   * @param othersMayHelp true if a peer may have the slots that this replica lacks. A client for which it is far behind
+   * is then sent elsewhere. Otherwise clients keep waiting, because only their barriers make it ask the acceptors.
    */
   serveReady(step: Step, othersMayHelp: boolean): void {
     if (this.#store.loading) {
@@ -236,8 +253,8 @@ export class Readers {
     if (reader.type === "timers") return reader.timers.confirmed();
     if (reader.type !== "client") return;
 
-    // If this event has read too many bytes, the reader waits for the next barrier (L17). A batch that has results is
-    // finished first, which frees them.
+    // The replies of one event are all in memory together. If they are too large, the reader waits for the next barrier
+    // (L17). The exception is a client's batch that has some results already: their memory is freed only when it ends.
     if (step.readBytes >= limits.memory.readBytesPerEvent && !this.#batches.hasResults(reader.handle)) {
       this.#barriers.join(reader);
       return step.wakeBy(step.now);
@@ -250,8 +267,8 @@ export class Readers {
     if (request.type === "over-quota") return step.reply(handle, replyOverQuota(this.#store, request));
 
     // A barrier that had started before the read arrived may be too old for it. The read then needs one of its own.
-    if (reader.follows === true && !this.#freshEnough(step.now, request)) {
-      this.#barriers.join({ ...reader, follows: false });
+    if (reader.joinedLate === true && !this.#freshEnough(step.now, request)) {
+      this.#barriers.join({ ...reader, joinedLate: false });
       return step.wakeBy(step.now);
     }
 
@@ -271,9 +288,12 @@ export class Readers {
     this.#failAll(step, clients, "catching-up", farBehind);
   }
 
-  // --- before the acceptor set is known, no barrier can start ---
+  // --- a replica that does not know its acceptors must search for them before any barrier ---
 
-  /** Sets the waiting readers aside. The lookup of the acceptor set that is sent next serves only them (R2). */
+  /**
+   * Called when a search begins. It may find that the namespace was never written. That answer holds only for the reads
+   * that have arrived before the search, so these are set aside from later ones (R2).
+   */
   setAside(now: Instant): void {
     this.#asideAt = now;
     this.#aside = this.#barriers.takeWaiting();
@@ -291,15 +311,15 @@ export class Readers {
   }
 
   /**
-   * F6: nothing was ever written in this namespace, and a read does not initialize it. The readers that waited for the
-   * lookup get an empty store.
+   * The search has found that nothing was ever written in this namespace. A read does not initialize it (F6), so the
+   * readers that were set aside get the empty store.
    */
   serveUninitialized(step: Step): void {
     this.#applier.confirm(this.#asideAt);
     for (const reader of this.#takeAside()) this.#onBarrierMet(step, reader);
   }
 
-  /** Fails the readers that waited for the lookup of the acceptor set, because the lookup has failed. */
+  /** The search has failed, and so do the readers that were set aside. */
   failAside(step: Step, failure: Failure, detail: string): void {
     this.#failAll(step, this.#takeAside(), failure, detail);
   }
@@ -326,7 +346,7 @@ export class Readers {
       if (hasWaitedForTtl) this.#fail(step, reader.handle, "overloaded", stillExpiring);
       else this.#failAll(step, [reader], "no-quorum", "no majority of acceptors answered in time");
     }
-    // While the store lacks its rows, only the replica's own tasks wait here. They have no time limit.
+    // While the store loads a snapshot, only the replica's own tasks wait here. They have no time limit.
     if (this.#barriers.readers > 0 && !this.#store.loading) step.wakeBy(step.now + limits.log.readMs);
   }
 
@@ -339,8 +359,9 @@ export class Readers {
       switch (reader.type) {
         case "client": {
           const { request } = reader;
-          const stale = request.type === "read" && request.consistency.type === "local" && failure === "no-quorum";
-          this.#fail(step, reader.handle, stale ? "too-stale" : failure, detail);
+          // A `local` read has not asked for a majority, only for a young state. So that is what its error names.
+          const isLocal = request.type === "read" && request.consistency.type === "local";
+          this.#fail(step, reader.handle, isLocal && failure === "no-quorum" ? "too-stale" : failure, detail);
           break;
         }
         case "expiry":

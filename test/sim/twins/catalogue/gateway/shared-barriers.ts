@@ -24,7 +24,7 @@ export const sharedBarriers: readonly Twin[] = [
     rule: "R19",
     wrong: "After a slow barrier, a read gets a state that is older than its `max-age`.",
     file: readers,
-    find: "reader.follows === true &&",
+    find: "reader.joinedLate === true &&",
     replace: "false &&",
     check: recentReads,
     expected: /\[R19\] states that are too old/,
