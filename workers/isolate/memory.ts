@@ -7,7 +7,7 @@ import type { AcceptorSet, Members } from "../../src/paxos/membership.ts";
 import type { Config, LocationHint } from "../config.ts";
 import type { Decided } from "../../src/wire/decision-value.ts";
 import { EntryCache } from "../replica-client/memory/entry-cache.ts";
-import { LargeResponses } from "./large-responses.ts";
+import { LargeResponses } from "../http/responses/large-responses.ts";
 import { Leaders } from "../replica-client/memory/leaders.ts";
 import { Lru } from "../../src/support/memory/lru.ts";
 import { isolateBudget, MemoryBudget } from "../../src/support/memory/memory-budget.ts";

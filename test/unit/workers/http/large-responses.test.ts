@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { MemoryBudget } from "../../../../src/support/memory/memory-budget.ts";
-import { LargeResponses } from "../../../../workers/isolate/large-responses.ts";
+import { LargeResponses } from "../../../../workers/http/responses/large-responses.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { base64, Gateway } from "../../../support/gateway/permissions.ts";
 

@@ -3,9 +3,9 @@
  * a range page by page waits before its next page while other responses fill the budget. It polls with its own timer,
  * so it depends on no promise of another request.
  */
-import { limits } from "../../src/support/limits.ts";
-import type { GatewayShare } from "../../src/support/memory/memory-budget.ts";
-import { Problem } from "../http/responses/problems.ts";
+import { limits } from "../../../src/support/limits.ts";
+import type { GatewayShare } from "../../../src/support/memory/memory-budget.ts";
+import { Problem } from "./problems.ts";
 
 interface Share {
   /** The memory that the response needs, in bytes. */
