@@ -13,6 +13,7 @@ import { addEtcdRoutes } from "../compat/etcd/routes.ts";
 import { decisionPath, proposalServed } from "../features/decisions/routes/decisions.ts";
 import { keyPath, oneKeyRoutes } from "../features/keys/routes/kv.ts";
 import { orDeleted } from "../replica-client/tombstones.ts";
+import { largeResponsesOf } from "../http/responses/large-responses.ts";
 import { routedRoutes, routes } from "./routes.ts";
 import { errorResponse } from "./error-response.ts";
 
@@ -36,7 +37,7 @@ function createRouter(enter: Enter): App {
       await next();
 
       // If the route has reserved memory for a large response, that is freed only when the response has been sent.
-      const { largeResponses } = context.memory;
+      const largeResponses = largeResponsesOf(context);
       if (largeResponses.has(context)) c.res = await largeResponses.send(context, c.res);
     };
 

@@ -4,12 +4,22 @@
  * namespace has left refuses every request, and reports the new regions (SPEC M22).
  */
 import { isLocationHint, type LocationHint } from "../config.ts";
-import type { RequestContext } from "../context.ts";
-import type { ReportedRegions } from "../isolate/memory.ts";
+import { memoryPart, type RequestContext } from "../context.ts";
+import { ByNamespace } from "../isolate/memory.ts";
 import { nearestToCaller } from "./regions.ts";
 
+/** What the replicas have reported of a namespace's regions. */
+interface ReportedRegions {
+  /** The report as received, so that an identical report need not be parsed again. */
+  readonly text: string;
+  readonly epoch: number;
+  readonly regions: readonly LocationHint[];
+}
+
+export const reportsOf = memoryPart(() => new ByNamespace<ReportedRegions>());
+
 /** The regions that replicas have reported. Null if no replica has reported any, so the configured ones apply. */
-export const reportedRegions = (context: RequestContext): ReportedRegions | null => context.memory.regions.get(context);
+export const reportedRegions = (context: RequestContext): ReportedRegions | null => reportsOf(context).get(context);
 
 /** Stores reported regions, unless newer ones are known. @param text from `regionsHint` in `client-codec.ts`. */
 export function recordRegions(context: RequestContext, text: string | undefined): void {
@@ -22,7 +32,7 @@ export function recordRegions(context: RequestContext, text: string | undefined)
   // Sorted by the oldest configured list, so that all callers agree on the first region even if lists were added.
   const oldest = context.config.earlierRegions.at(-1) ?? context.config.regions;
   const regions = [...new Set([...oldest.filter((region) => names.includes(region)), ...names.toSorted()])];
-  context.memory.regions.set(context, "", { text, epoch: Number(epoch), regions });
+  reportsOf(context).set(context, "", { text, epoch: Number(epoch), regions });
 }
 
 /** The regions of the namespace, in the same order at every gateway. */

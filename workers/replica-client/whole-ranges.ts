@@ -13,6 +13,7 @@ import type { RangeQuery, RangeResult } from "../../src/store/shared/transaction
 import { Problem } from "../http/responses/problems.ts";
 import { read, type Read } from "./reads.ts";
 import { pause, type RequestContext } from "../context.ts";
+import { largeResponsesOf } from "../http/responses/large-responses.ts";
 
 /** The size limit of a whole range. */
 export interface AtMost {
@@ -54,7 +55,7 @@ export async function readWhole(
       for (let hasWaited = false; ; hasWaited = true) {
         const found = await readOnce(context, level, queries, atMost, hasWaited);
         if (found !== null) return found;
-        await context.memory.largeResponses.awaitRoom(context);
+        await largeResponsesOf(context).awaitRoom(context);
       }
     } catch (error) {
       const isGone = error instanceof Problem && error.code === "revision-compacted";
@@ -81,7 +82,7 @@ async function readOnce(
   atMost: AtMost | null,
   hasWaited: boolean,
 ): Promise<WholeRanges | null> {
-  const { largeResponses } = context.memory;
+  const largeResponses = largeResponsesOf(context);
   const ranges: RangeResult[] = [];
   let first: Read<"range"> | null = null;
   let next: ByteString | null = null;

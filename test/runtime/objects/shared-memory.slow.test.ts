@@ -16,6 +16,7 @@ import { lower } from "../../support/lower-limits.ts";
 import { freshNamespace, get, put } from "../api.ts";
 import { contextWith } from "../contexts.ts";
 import { Socket } from "../watching.ts";
+import { decisionCacheOf } from "../../../workers/features/decisions/reading/decision-cache.ts";
 
 /** @returns a function that frees the memory. */
 function takeAllMemory(): () => void {
@@ -68,9 +69,9 @@ it("[L45] drops a gateway's large caches", async () => {
   const value = "x".repeat(limits.requests.decisionValueBytes);
   const count = Math.ceil((1.5 * limits.memory.reservedCacheBytes) / value.length);
   for (let id = 0; id < count; id += 1) await put(`${ns}/decisions/${id}`, value);
-  expect(isolateMemory.decisions.size).toBeGreaterThanOrEqual(count);
+  expect(decisionCacheOf({ memory: isolateMemory }).size).toBeGreaterThanOrEqual(count);
   takeAllMemory();
-  expect(isolateMemory.decisions.size).toBeLessThan(count);
+  expect(decisionCacheOf({ memory: isolateMemory }).size).toBeLessThan(count);
 });
 
 it("[L45] the gateway's requests free what a cancelled request holds", async () => {

@@ -15,6 +15,7 @@ import { filterHeaders, type Call } from "./call.ts";
 import { rulesOf } from "../../http/permissions/supervision.ts";
 import { changesIn, readUntil } from "../../replica-client/watching/read-until.ts";
 import { isSpent } from "../../context.ts";
+import { largeResponsesOf } from "../../http/responses/large-responses.ts";
 
 export type Ask = (consistency: Consistency) => Promise<ReadResult>;
 
@@ -28,7 +29,7 @@ export async function answerBlocking(call: Call, ranges: readonly KeyRange[], as
   const wait = waitIn(call);
   const { context, signal } = call;
   const until = context.now() + wait.ms;
-  const { largeResponses } = context.memory;
+  const largeResponses = largeResponsesOf(context);
   let rules = rulesOf(context);
   let found = await ask(first);
   while (wait.index > 0 && indexOf(found) <= wait.index && !signal.aborted && context.now() < until) {

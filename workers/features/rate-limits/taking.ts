@@ -6,12 +6,19 @@ import { assert } from "../../../src/support/assert.ts";
 import type { ClientReply, ReadRequest, WriteRequest } from "../../../src/replica/messages.ts";
 import { standingOf } from "../../../src/store/rate-limits/permits.ts";
 import { reserveMsOf } from "../../../src/support/limits/rate-limits.ts";
-import { standingAtZero, type Demand, type Standing } from "../../../src/support/memory/refusal-memory.ts";
-import type { RequestContext } from "../../context.ts";
+import {
+  RefusalMemory,
+  standingAtZero,
+  type Demand,
+  type Standing,
+} from "../../../src/support/memory/refusal-memory.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
+import { limits } from "../../../src/support/limits.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 import { briefIdentity, freshIdentity, ownName } from "../../http/identity.ts";
 import { Problem, problemOf } from "../../http/responses/problems.ts";
 import { askBatch } from "../../replica-client/batches.ts";
-import { memoryKey } from "../../isolate/memory.ts";
+import { ByNamespace, memoryKey } from "../../isolate/memory.ts";
 import { refusedProblem } from "../../replica-client/refusals.ts";
 import { askReplicas } from "../../replica-client/stages.ts";
 import { expectOutcome, writeRequest } from "../../replica-client/writes.ts";
@@ -29,12 +36,19 @@ export interface Taken extends Standing {
   readonly reserve?: { readonly reserved: number; readonly reservedMs: number };
 }
 
+/** The recent refusals of rate limits, by the `memoryKey` of their name. */
+export const refusalsOf = memoryPart(() => new RefusalMemory());
+
+/** The names of the recent calls that were not refused, by idempotency key. */
+const sentTakesOf = memoryPart(() => new ByNamespace<string>(new Lru(limits.rateLimits.rememberedNames)));
+
 /** A retry of a call that may have taken its permits gets no refusal from memory, because the store knows its result. */
 function remembered(context: RequestContext, { name, demand, key }: Take): Standing | null {
   if (demand.limit === 0) return standingAtZero(demand);
-  const { limitRefusals, sentTakes } = context.memory;
-  const refusal = limitRefusals.find(memoryKey(context, name), demand, context.now());
-  return refusal === null || (key !== null && sentTakes.get(context, ownName(context, key)) === name) ? null : refusal;
+  const refusal = refusalsOf(context).find(memoryKey(context, name), demand, context.now());
+  if (refusal === null) return null;
+  const isRetry = key !== null && sentTakesOf(context).get(context, ownName(context, key)) === name;
+  return isRetry ? null : refusal;
 }
 
 const holdMsOf = ({ demand, extra }: Take): number => (extra === 0 ? 0 : reserveMsOf(demand.perMs));
@@ -45,7 +59,7 @@ function requestOf(context: RequestContext, take: Take): WriteRequest | ReadRequ
     return { type: "read", consistency: { type: "linearizable" }, query: { type: "rate-limit", name } };
   const parts = [name, demand.limit, demand.perMs, demand.cost, extra];
   const identity = key === null ? freshIdentity(context.random) : briefIdentity(context, key, parts);
-  if (key !== null) context.memory.sentTakes.set(context, ownName(context, key), name);
+  if (key !== null) sentTakesOf(context).set(context, ownName(context, key), name);
   const operation = { type: "take-permits", name, ...demand, extra, holdMs: holdMsOf(take) } as const;
   return writeRequest(context, { identity, guard: null, operation });
 }
@@ -60,9 +74,8 @@ function takenBy(context: RequestContext, take: Take, reply: ClientReply, inDoub
   }
   assert(reply.type === "outcome", "a write is answered with an outcome");
   const { outcome: permits } = expectOutcome(reply.outcome, "permits", inDoubt, {});
-  context.memory.limitRefusals.note(memoryKey(context, take.name), take.demand, permits, context.now());
-  if (take.key !== null && permits.retryAfterMs > 0)
-    context.memory.sentTakes.delete(context, ownName(context, take.key));
+  refusalsOf(context).note(memoryKey(context, take.name), take.demand, permits, context.now());
+  if (take.key !== null && permits.retryAfterMs > 0) sentTakesOf(context).delete(context, ownName(context, take.key));
   const { reserved } = permits;
   return reserved === 0 ? permits : { ...permits, reserve: { reserved, reservedMs: holdMsOf(take) } };
 }

@@ -3,7 +3,8 @@ import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { read, type Read } from "../../replica-client/reads.ts";
-import type { RequestContext } from "../../context.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
+import { ByNamespace } from "../../isolate/memory.ts";
 
 /** Whether a lookup's result is stale. Only a `local` read can be. An unknown age counts as stale. */
 export const isStale = (consistency: Consistency, { headers }: Pick<Read<"services">, "headers">): boolean =>
@@ -15,12 +16,15 @@ export const asFailureOfWrite = (error: unknown): unknown =>
     ? new Problem("no-quorum", error.message, error.options)
     : error;
 
+/** Until when the lookups of a namespace start no further confirmation. */
+const confirmingOf = memoryPart(() => new ByNamespace<number>());
+
 /**
  * Asks the nearest replica, in the background, to confirm that its state is current. A replica that was idle does not
  * know the age of its state, so its next answer would be marked as stale, too.
  */
 export function confirmSoon(context: RequestContext): void {
-  const { confirming } = context.memory;
+  const confirming = confirmingOf(context);
   const now = context.now();
   if ((confirming.get(context) ?? 0) > now) return;
   confirming.set(context, "", now + limits.services.lookupMaxAgeSeconds * 1000);

@@ -10,7 +10,7 @@ import { leapUnsynchronised } from "../../../src/time/leap.ts";
 import type { LocationHint } from "../../config.ts";
 import { readClock } from "../../replica-client/read-clock.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import type { RequestContext } from "../../context.ts";
+import { memoryPart, type RequestContext } from "../../context.ts";
 
 export interface TimeReading {
   /** When the request arrived, by the clock that answered. */
@@ -27,6 +27,9 @@ export interface TimeReading {
     readonly dataCentre: string;
   };
 }
+
+/** The period in which this gateway's own clock is considered wrong, by that clock. */
+export const doubtOf = memoryPart(() => ({ doubtedSince: 0, doubtedUntil: 0 }));
 
 /**
  * Requests can be handled out of order. So within a period of doubt, a timestamp that is up to this much earlier than
@@ -51,19 +54,19 @@ const isUnset = (ms: number): boolean => ms < earliestValidMs && testObserver() 
  * @throws {Problem} if this gateway's clock is known to be wrong.
  */
 export function ownReading(context: RequestContext, t2: number): TimeReading {
-  const { config, memory } = context;
   if (isUnset(t2)) throw unsynchronised("this gateway's clock has not been set");
 
   // The period of doubt is measured by the doubted clock itself. If that clock was an hour ahead and is then corrected,
   // the period would seem to last another hour. So a time before `doubtedSince` counts as a correction, and is served.
-  const isDoubted = t2 >= memory.time.doubtedSince && t2 < memory.time.doubtedUntil;
+  const doubt = doubtOf(context);
+  const isDoubted = t2 >= doubt.doubtedSince && t2 < doubt.doubtedUntil;
   if (isDoubted) {
     // Keep the start of the period just behind the clock, so that a correction by a few seconds is noticed too.
-    memory.time.doubtedSince = Math.max(memory.time.doubtedSince, t2 - reorderingMs);
+    doubt.doubtedSince = Math.max(doubt.doubtedSince, t2 - reorderingMs);
     throw unsynchronised("a majority of the regional clocks contradicts this gateway's clock");
   }
 
-  return { t2, t3: context.clock(), region: config.home, dataCentre: context.dataCentre() };
+  return { t2, t3: context.clock(), region: context.config.home, dataCentre: context.dataCentre() };
 }
 
 /**
@@ -83,11 +86,11 @@ export async function regionReading(context: RequestContext, region: LocationHin
 /** Makes this gateway refuse time requests for a while, after the regions' clocks have shown its clock to be wrong. */
 export function doubtOwnClock(context: RequestContext): void {
   const now = context.clock();
-  context.memory.time.doubtedSince = now;
-  context.memory.time.doubtedUntil = now + limits.time.timeDoubtMs;
+  doubtOf(context).doubtedSince = now;
+  doubtOf(context).doubtedUntil = now + limits.time.timeDoubtMs;
 }
 
 /** Ends the period of doubt, after the regions' clocks have confirmed this gateway's clock. */
-export const trustOwnClock = ({ memory }: RequestContext): void => {
-  memory.time.doubtedUntil = 0;
+export const trustOwnClock = (context: RequestContext): void => {
+  doubtOf(context).doubtedUntil = 0;
 };

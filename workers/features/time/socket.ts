@@ -9,13 +9,17 @@ import { Problem, problemDocument, problemOf } from "../../http/responses/proble
 import { answerSocket } from "../../http/streams/server-socket.ts";
 import type { Conversation, SocketSink } from "../../http/streams/socket-sink.ts";
 import { strictJson } from "../../http/bodies/strict-json.ts";
-import { isSpent, type RequestContext } from "../../context.ts";
+import { isSpent, memoryPart, type RequestContext } from "../../context.ts";
 import { timeResponse } from "./response.ts";
-import { Budget, counterKey, rateLimited, spend } from "../../http/permissions/time-rate-limit.ts";
+import { Budget, counterKey, rateLimited, spend, timeBucketsOf } from "../../http/permissions/time-rate-limit.ts";
+import { ConnectionLimit } from "../../http/streams/connection-limit.ts";
 import { countedAddress } from "./counted-address.ts";
 import { packetAnswer, packetRefusal, requestIn } from "./packet.ts";
 import { requestOf, readRequest } from "./request.ts";
 import { ownReading } from "./reading.ts";
+
+/** The open WebSockets of `/time`. */
+export const timeSocketsOf = memoryPart(() => new ConnectionLimit());
 
 /** A message to send, with the arrival time of its request. The next answer reports that time in `interleaved`. */
 interface Outgoing {
@@ -32,11 +36,10 @@ const tryAgainLater = 1013;
 
 /** Opens a time socket. If this isolate is at its limit of sockets, the one that was silent longest is closed. */
 export function openTimeSocket(context: RequestContext, env: Bindings, headers: Headers): Response {
-  const { sockets } = context.memory.time;
   return answerSocket(
     context,
     headers,
-    sockets,
+    timeSocketsOf(context),
     limits.time.timeSockets,
     (sink) => new TimeSocket(context, env, sink, countedAddress(context, headers)),
   );
@@ -129,7 +132,7 @@ class TimeSocket implements Conversation {
 
   async #spend(arrived: number, region: string | null = null): Promise<void> {
     if (!this.#budget.mayAsk(arrived)) throw rateLimited();
-    await spend(counterKey(this.#address, region), this.#env.TIME_RATE, this.#context.memory.timeBudgets, arrived);
+    await spend(counterKey(this.#address, region), this.#env.TIME_RATE, timeBucketsOf(this.#context), arrived);
   }
 
   #send({ data, t2 }: Outgoing): void {

@@ -4,8 +4,9 @@
  * (`npm start`) requests are not limited. Each socket has its own bucket.
  */
 import { limits } from "../../../src/support/limits.ts";
-import type { Lru } from "../../../src/support/memory/lru.ts";
+import { Lru } from "../../../src/support/memory/lru.ts";
 import { Problem } from "../responses/problems.ts";
+import { memoryPart } from "../../context.ts";
 
 /** A token bucket: it fills with time, and each request takes one token. */
 export interface Bucket {
@@ -13,6 +14,9 @@ export interface Bucket {
   /** When `left` was computed, in ms. */
   readonly at: number;
 }
+
+/** The token bucket of each address that asks for the time. */
+export const timeBucketsOf = memoryPart(() => new Lru<Bucket>(limits.gateway.rememberedObjects));
 
 interface Counter {
   limit(options: { readonly key: string }): Promise<{ readonly success: boolean }>;

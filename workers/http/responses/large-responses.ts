@@ -5,6 +5,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import type { GatewayShare } from "../../../src/support/memory/memory-budget.ts";
+import { memoryPart } from "../../context.ts";
 import { Problem } from "./problems.ts";
 
 interface Share {
@@ -148,3 +149,5 @@ export class LargeResponses {
     this.#memory.hold("responses", lasting);
   }
 }
+
+export const largeResponsesOf = memoryPart(({ budget }) => new LargeResponses(budget.gateway));

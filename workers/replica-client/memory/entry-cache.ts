@@ -16,6 +16,7 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import type { Entry } from "../../../src/store/shared/entry.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
 import type { MemoryBudget } from "../../../src/support/memory/memory-budget.ts";
+import { memoryPart } from "../../context.ts";
 
 type Result = Extract<ClientReply, { type: "result" }>;
 
@@ -128,3 +129,5 @@ export class EntryCache {
 const entryOverhead = 256;
 
 const nameOf = (replica: string, key: string): string => `${replica} ${key}`;
+
+export const entryCacheOf = memoryPart(({ budget }) => new EntryCache(budget));

@@ -3,6 +3,7 @@ import type { ClientReply, ClientRequest } from "../../../src/replica/messages.t
 import type { Instant } from "../../../src/support/brand.ts";
 import { replicaName, type RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
+import { entryCacheOf } from "../memory/entry-cache.ts";
 import type { ReplicaReply } from "./stage.ts";
 
 /** The answer of the region's replica to a read that need not be linearizable, or null if the cache does not have it. */
@@ -13,9 +14,9 @@ export function cachedReply(
   now: number,
 ): ReplicaReply["reply"] | null {
   if (request.type !== "read") return null;
-  const { entries, counters } = context.memory;
+  const entries = entryCacheOf(context);
   const reply = entries.readStale(replicaName(context, region), request, entries.now(now));
-  if (reply !== null) counters.readsRemembered += 1;
+  if (reply !== null) context.memory.counters.readsRemembered += 1;
   return reply;
 }
 
@@ -27,7 +28,7 @@ export function cacheReplies(
   replies: readonly ClientReply[],
   requestedAt: Instant,
 ): void {
-  const { entries } = context.memory;
+  const entries = entryCacheOf(context);
   const now = entries.now(context.now());
   const replica = replicaName(context, region);
   const [nearest = region] = replicasOf(context);

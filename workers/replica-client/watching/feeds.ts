@@ -7,11 +7,15 @@ import { limits } from "../../../src/support/limits.ts";
 import type { EventPosition } from "../../../src/store/engine/history/events.ts";
 import { userRange } from "../../../src/store/shared/key-space.ts";
 import { covers } from "../../../src/store/shared/transaction.ts";
-import { isSpent, pause, type RequestContext } from "../../context.ts";
+import { isSpent, memoryPart, pause, type RequestContext } from "../../context.ts";
 import { Problem } from "../../http/responses/problems.ts";
+import { ByNamespace } from "../../isolate/memory.ts";
 import type { Ask, AskFor, EventPage, WatchFilter } from "./event-page.ts";
 import { Feed, type Member } from "./feed.ts";
 import { lazyTimersOf } from "./lazy-timers.ts";
+
+/** The feeds of a namespace: one with the previous values of keys ("true"), and one without ("false"). */
+const feedsOf = memoryPart(() => new ByNamespace<Feed>());
 
 const isOfClients = ({ range, also = [] }: WatchFilter): boolean =>
   also.length === 0 && covers(userRange, range.key) && (range.end ?? userRange.end) <= userRange.end;
@@ -54,8 +58,8 @@ function ifCompacted(error: unknown): null {
 }
 
 function feedOf(context: RequestContext, { previous }: WatchFilter): Feed {
-  const feed = context.memory.feeds.get(context, String(previous)) ?? new Feed();
-  context.memory.feeds.set(context, String(previous), feed);
+  const feed = feedsOf(context).get(context, String(previous)) ?? new Feed();
+  feedsOf(context).set(context, String(previous), feed);
   return feed;
 }
 

@@ -10,12 +10,33 @@ import type { EventPosition } from "../../../src/store/engine/history/events.ts"
 import type { KeyRange } from "../../../src/store/shared/transaction.ts";
 import { encodePosition, isBefore } from "../../../src/wire/watch-codec.ts";
 import { lazyTimersOf } from "./lazy-timers.ts";
-import { firstPauseMs, restAfter, secondPauseMs } from "./rest.ts";
+import { firstPauseMs, restAfter, secondPauseMs, type Rest } from "./rest.ts";
 import { Problem } from "../../http/responses/problems.ts";
-import { isAbandoned, pause, type RequestContext } from "../../context.ts";
+import { isAbandoned, memoryPart, pause, type RequestContext } from "../../context.ts";
+import { ByNamespace } from "../../isolate/memory.ts";
 import { abandonedAt, sizeOf, type AskFor, type WatchFilter, type EventPage } from "./event-page.ts";
 import { readThroughFeed } from "./feeds.ts";
 import { SharedRequest, type SharedAnswer } from "./open-request.ts";
+
+/** The open requests that several watchers share, by filter. An entry weighs as many characters as its name has. */
+const openRequestsOf = memoryPart(
+  ({ budget }) =>
+    new ByNamespace<SharedRequest>(
+      budget.createCache(limits.gateway.rememberedObjects, limits.watches.sharedAnswerBytes, 2),
+    ),
+);
+
+/** The pause before the next shared request (`rest.ts`), by filter. Weighed like the open requests. */
+const restsOf = memoryPart(
+  ({ budget }) =>
+    new ByNamespace<Rest>(budget.createCache(limits.gateway.rememberedObjects, limits.watches.sharedAnswerBytes, 2)),
+);
+
+/** Recent replies to shared requests, by position and filter. */
+const answersOf = memoryPart(
+  ({ budget }) =>
+    new ByNamespace<EventPage>(budget.createCache(limits.watches.sharedAnswers, limits.watches.sharedAnswerBytes, 1)),
+);
 
 /** Reads events, and waits at most `waitMs`. May return earlier without events, when a shared request ends. */
 export async function readEventsShared(
@@ -96,11 +117,11 @@ class Lane {
 
   /** A cached answer to a request from exactly this position. */
   answeredBefore(position: EventPosition): EventPage | null {
-    return this.#context.memory.answers.get(this.#context, this.#answerName(position));
+    return answersOf(this.#context).get(this.#context, this.#answerName(position));
   }
 
   question(): SharedRequest | null {
-    const request = this.#context.memory.sharedRequests.get(this.#context, this.#name);
+    const request = openRequestsOf(this.#context).get(this.#context, this.#name);
     return request === null || request.until <= this.#context.now() ? null : request;
   }
 
@@ -108,11 +129,11 @@ class Lane {
   begin(from: EventPosition): SharedRequest {
     const context = this.#context;
     const request = new SharedRequest(from, context.now());
-    context.memory.sharedRequests.set(context, this.#name, request, this.#name.length);
+    openRequestsOf(context).set(context, this.#name, request, this.#name.length);
     const work = this.#askRested(request).then(
       (answer): SharedAnswer => {
         if (answer.events.length > 0) {
-          context.memory.answers.set(context, this.#answerName(from), answer, this.#name.length + sizeOf(answer));
+          answersOf(context).set(context, this.#answerName(from), answer, this.#name.length + sizeOf(answer));
         }
         return { type: "answer", answer };
       },
@@ -129,7 +150,7 @@ class Lane {
   }
 
   #restAfter(notified: number, result: SharedAnswer): void {
-    const { rests } = this.#context.memory;
+    const rests = restsOf(this.#context);
     const events = result?.type === "answer" ? result.answer.events : [];
     const rest = restAfter(rests.get(this.#context, this.#name), notified, events, this.#context.now());
     if (rest === null) rests.delete(this.#context, this.#name);
@@ -138,7 +159,7 @@ class Lane {
 
   async #askRested(request: SharedRequest): Promise<EventPage> {
     const context = this.#context;
-    const rest = context.memory.rests.get(context, this.#name);
+    const rest = restsOf(context).get(context, this.#name);
     for (const pauseOf of [firstPauseMs, secondPauseMs]) {
       const ms = rest === null ? 0 : pauseOf(rest, context.now());
       if (ms > 0) await pause(context, ms);
@@ -149,7 +170,7 @@ class Lane {
   }
 
   end(request: SharedRequest): void {
-    const { sharedRequests } = this.#context.memory;
+    const sharedRequests = openRequestsOf(this.#context);
     if (sharedRequests.get(this.#context, this.#name) === request) sharedRequests.delete(this.#context, this.#name);
   }
 

@@ -4,11 +4,12 @@ import { limits } from "../../../../src/support/limits.ts";
 import { isolateMemory } from "../../../../workers/isolate/memory.ts";
 import { freshNamespace } from "../../api.ts";
 import { ClientEnd, upgrade } from "../../sockets.ts";
+import { pipelinesOf } from "../../../../workers/features/keys/routes/pipeline.ts";
 
 const open = async (ns: string): Promise<Response> => upgrade(`${ns}/pipeline`);
 
 it("a gateway holds so many pipelines, and the one that was silent longest gives way", async () => {
-  const { pipelines } = isolateMemory;
+  const pipelines = pipelinesOf({ memory: isolateMemory });
   const limit = vi.spyOn(limits.gateway, "pipelines" as never, "get" as never);
   limit.mockReturnValue(2 as never);
   const ns = freshNamespace();

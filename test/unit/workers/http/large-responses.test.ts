@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/support/limits.ts";
 import { MemoryBudget } from "../../../../src/support/memory/memory-budget.ts";
-import { LargeResponses } from "../../../../workers/http/responses/large-responses.ts";
+import { LargeResponses, largeResponsesOf } from "../../../../workers/http/responses/large-responses.ts";
 import { lower } from "../../../support/lower-limits.ts";
 import { base64, Gateway } from "../../../support/gateway/permissions.ts";
 
@@ -49,7 +49,10 @@ afterAll(() => restoreLimits());
 beforeEach(() => {
   connection = new AbortController();
   budget = new MemoryBudget(limits.memory.isolateBufferBytes);
-  Object.assign(gateway.context.memory, { largeResponses: new LargeResponses(budget.gateway) });
+  // Each test gets a new part of the gateway's memory, which alone counts in this budget.
+  const { parts } = gateway.context.memory;
+  const earlier = largeResponsesOf(gateway.context);
+  for (const [create, part] of parts) if (part === earlier) parts.set(create, new LargeResponses(budget.gateway));
   gateway.store.asked.length = 0;
 });
 
@@ -117,7 +120,7 @@ describe("[L17] large responses", () => {
 
   it("[L45] leave the budget if their requests are cancelled while they read", () => {
     const { context } = gateway;
-    context.memory.largeResponses.count(context, 8 * MiB);
+    largeResponsesOf(context).count(context, 8 * MiB);
     budget.sweep(context.now());
     expect(budget.bytes).toBe(16 * MiB);
     budget.sweep(context.now() + limits.memory.readerStallMs);
@@ -179,7 +182,7 @@ describe("[L17] large responses", () => {
     };
     expect((await list(gateway)).ok).toBe(false);
     [connection, gateway.store.before] = [new AbortController(), () => "answered"];
-    const { largeResponses } = gateway.context.memory;
+    const largeResponses = largeResponsesOf(gateway.context);
     expect(largeResponses.count(gateway.context, MiB)).toBe(false);
   });
 

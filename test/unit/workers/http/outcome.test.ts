@@ -16,6 +16,7 @@ import { write, writeAs } from "../../../../workers/replica-client/writes.ts";
 import { Pipeline } from "../../../../workers/features/keys/routes/pipeline.ts";
 import { contextWith } from "../../../support/gateway/context.ts";
 import { OneStore } from "../../../support/gateway/one-store.ts";
+import { leadersOf } from "../../../../workers/replica-client/memory/leaders.ts";
 
 const key = userKey(utf8("a"));
 const done: ClientReply = {
@@ -203,7 +204,7 @@ describe("a write that was applied", () => {
   it("[U1] succeeds even if updating the gateway's cache fails", async () => {
     vi.spyOn(console, "error").mockImplementation(() => undefined);
     const { context } = replicas([toAll(done), lost, lost]);
-    vi.spyOn(context.memory.leaders, "carried").mockImplementation(() => {
+    vi.spyOn(leadersOf(context), "carried").mockImplementation(() => {
       throw new Error("a mistake in the gateway's memory");
     });
     expect((await write(context, new Headers(), asked, operation, "put")).outcome).toMatchObject({ revision: 2 });

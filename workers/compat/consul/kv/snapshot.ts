@@ -15,6 +15,7 @@ import { read, type Read } from "../../../replica-client/reads.ts";
 import { readWhole, sizeOf } from "../../../replica-client/whole-ranges.ts";
 import type { RequestContext } from "../../../context.ts";
 import { ConsulError } from "../errors.ts";
+import { largeResponsesOf } from "../../../http/responses/large-responses.ts";
 
 export interface Snapshot {
   /** The entries of each range, in the order of keys. */
@@ -49,7 +50,7 @@ async function atOnce(
   const { result, revision, headers } = await read(context, consistency, requested, "transaction");
   const ranges = result.responses.map((response) => (response.type === "range" ? response.entries : []));
   const bytes = sizeOf(ranges.flat());
-  const mustWait = context.memory.largeResponses.count(context, bytes);
+  const mustWait = largeResponsesOf(context).count(context, bytes);
   return mustWait && bytes > 2 * limits.requests.pageBytes ? null : { ranges, revision, headers };
 }
 

@@ -16,6 +16,7 @@ import type { ReadResult } from "../read-result.ts";
 import { may } from "../../../http/permissions/permit.ts";
 import { onService } from "../../../features/services/permissions.ts";
 import type { ServiceName } from "../../../../src/services/model.ts";
+import { largeResponsesOf } from "../../../http/responses/large-responses.ts";
 
 type Type = ServiceQueryResult["type"];
 type QueryOf<Of extends Type> = ReadRequest["query"] & { readonly type: Of };
@@ -39,7 +40,7 @@ export class LookupReads {
   async read<Of extends Type>(query: QueryOf<Of>): Promise<Read<Of>["result"]> {
     const [first] = this.#seen;
     const how = first === undefined ? this.#consistency : ({ type: "session", atLeast: first.revision } as const);
-    const { largeResponses } = this.context.memory;
+    const largeResponses = largeResponsesOf(this.context);
     if (largeResponses.count(this.context, this.#laterBytes)) await largeResponses.awaitRoom(this.context);
     const found = await read(this.context, how, query, query.type);
     if (this.#seen.length > 0) this.#laterBytes += JSON.stringify(found.result).length;

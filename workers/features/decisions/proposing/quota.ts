@@ -5,12 +5,15 @@
 import { decisionQuotaIn, quotaKey } from "../../../../src/store/settings/records.ts";
 import { sizeText } from "../../../../src/store/settings/usage.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import type { RequestContext } from "../../../context.ts";
+import { memoryPart, type RequestContext } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { root } from "../../../http/permissions/principal.ts";
 import { Problem } from "../../../http/responses/problems.ts";
-import type { KnownSet } from "../../../isolate/memory.ts";
+import { ByNamespace, type KnownSet } from "../../../isolate/memory.ts";
 import { read } from "../../../replica-client/reads.ts";
+
+/** The bytes that a namespace's decisions may take, or null without a quota, and when the gateway last asked. */
+const quotasOf = memoryPart(() => new ByNamespace<{ bytes: number | null; readonly askedAt: number }>());
 
 const exceeded = (detail: string): Problem => new Problem("quota-exceeded", detail, { outcome: "not-applied" });
 
@@ -21,7 +24,7 @@ export function noRoomIn(context: RequestContext, set: KnownSet): Problem | null
     return exceeded(
       `the decisions of the namespace take ${sizeText(limits.store.fullAcceptorBytes)}: use another namespace for new ones`,
     );
-  const quota = context.memory.decisionQuotas.get(context)?.bytes ?? Infinity;
+  const quota = quotasOf(context).get(context)?.bytes ?? Infinity;
   if ((set.decisionBytes ?? 0) < quota) return null;
   return exceeded(
     `the decisions of the namespace have reached its quota of ${sizeText(quota)}: ask for a higher quota, because decisions cannot be deleted`,
@@ -31,7 +34,7 @@ export function noRoomIn(context: RequestContext, set: KnownSet): Problem | null
 /** Starts to read the quota, unless it was read recently, or the decisions are far below any quota. */
 export function refreshQuota(context: RequestContext, set: KnownSet): void {
   if (set.decisionBytes === undefined) return;
-  const last = context.memory.decisionQuotas.get(context);
+  const last = quotasOf(context).get(context);
   if (last !== null && Math.abs(context.now() - last.askedAt) < limits.store.decisionQuotaMs) return;
   const known = noteQuota(context, last?.bytes ?? null);
   // A proposer needs no permission to read the quota. After a failure, the last known quota stays in force.
@@ -52,6 +55,6 @@ export function refreshQuota(context: RequestContext, set: KnownSet): void {
 /** Remembers the bytes that decisions may take. @returns the new record, which a read that began earlier cannot change. */
 export function noteQuota(context: RequestContext, bytes: number | null): { bytes: number | null } {
   const known = { bytes, askedAt: context.now() };
-  context.memory.decisionQuotas.set(context, "", known);
+  quotasOf(context).set(context, "", known);
   return known;
 }

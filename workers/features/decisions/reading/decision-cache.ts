@@ -6,22 +6,28 @@
  * Must not use Cloudflare's Cache API: each of its calls takes one of the app's subrequests, of which the free plan has 50.
  */
 import type { Decided } from "../../../../src/wire/decision-value.ts";
-import type { KnownSet } from "../../../isolate/memory.ts";
-import type { RequestContext } from "../../../context.ts";
+import { limits } from "../../../../src/support/limits.ts";
+import { ByNamespace, type KnownSet } from "../../../isolate/memory.ts";
+import { memoryPart, type RequestContext } from "../../../context.ts";
+
+export const decisionCacheOf = memoryPart(({ budget }) => {
+  const { cachedDecisions, cachedDecisionBytes } = limits.gateway;
+  return new ByNamespace<Decided>(budget.createCache(cachedDecisions, cachedDecisionBytes, 1));
+});
 
 /** A lineage has no zero character. */
 const keyOf = ({ current }: KnownSet, id: string): string => `${current.lineage}\0${id}`;
 
 export function rememberedDecision(context: RequestContext, set: KnownSet, id: string): Decided | null {
-  const { decisions, counters } = context.memory;
-  const kept = decisions.get(context, keyOf(set, id));
+  const { counters } = context.memory;
+  const kept = decisionCacheOf(context).get(context, keyOf(set, id));
   if (kept === null) counters.decisionCacheMisses += 1;
   else counters.decisionCacheHits += 1;
   return kept;
 }
 
 export function rememberDecision(context: RequestContext, set: KnownSet, id: string, decided: Decided): void {
-  context.memory.decisions.set(context, keyOf(set, id), decided, weightOf(decided));
+  decisionCacheOf(context).set(context, keyOf(set, id), decided, weightOf(decided));
 }
 
 const weightOf = ({ proposal }: Decided): number => proposal.value.length + 1024;

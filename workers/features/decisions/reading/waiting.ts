@@ -5,7 +5,7 @@
 import { isMajority } from "../../../../src/paxos/membership.ts";
 import { decisionSubject } from "../../../../src/paxos/messages.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { isWaitOver, pause, type RequestContext, type Wait } from "../../../context.ts";
+import { isWaitOver, memoryPart, pause, type RequestContext, type Wait } from "../../../context.ts";
 import { actingAs } from "../../../http/permissions/permit.ts";
 import { system } from "../../../http/permissions/principal.ts";
 import { whilePermitted } from "../../../http/permissions/supervision.ts";
@@ -16,9 +16,19 @@ import { decisionDeadline, inquire } from "../proposing/decide.ts";
 import { findOpenSet } from "../acceptor-set/restoring.ts";
 import type { Finding } from "../proposing/known-votes.ts";
 import { Rounds } from "../proposing/rounds.ts";
+import { ByNamespace } from "../../../isolate/memory.ts";
 
 /** `not-held`: the acceptors have no vote, and have answered without waiting for one, because they hold too many calls. */
 type Watched = Learned | "not-held" | null;
+
+/** The requests that share one wait for a decision. */
+interface DecisionWatch {
+  readonly until: number;
+  readonly waiters: Set<(watched: Watched) => void>;
+}
+
+/** The running waits, by the decision's id. */
+const watchesOf = memoryPart(() => new ByNamespace<DecisionWatch>());
 
 /** @returns null if this gateway has learned no value in time. Only an ordinary read can show that there is none. */
 export async function awaitDecision(context: RequestContext, id: string, wait: Wait): Promise<Learned | null> {
@@ -40,7 +50,7 @@ export async function awaitDecision(context: RequestContext, id: string, wait: W
 async function shareWatch(context: RequestContext, id: string, until: number): Promise<Watched> {
   const now = context.now();
   const holdMs = Math.ceil(Math.min(limits.decisions.holdMs, until - now));
-  const { decisionWatches: watches } = context.memory;
+  const watches = watchesOf(context);
   const running = context.coalesces ? watches.get(context, id) : null;
   // A watch stays beyond its time only if the request that ran it was cancelled.
   const watch =

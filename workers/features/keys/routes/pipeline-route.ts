@@ -1,6 +1,6 @@
 /** `GET /pipeline`: a WebSocket for many small requests of one client. */
 import { limits } from "../../../../src/support/limits.ts";
-import { Pipeline } from "./pipeline.ts";
+import { Pipeline, pipelinesOf } from "./pipeline.ts";
 import { Problem } from "../../../http/responses/problems.ts";
 import { needs, withOwnLease } from "../../../http/routing/permissions.ts";
 import { route, served, type Call, type ResponseOf, type Served } from "../../../http/routing/routes.ts";
@@ -31,7 +31,7 @@ function open({ request, context }: Call<typeof pipelineRoute>): ResponseOf<type
   return answerSocket(
     context,
     headers,
-    context.memory.pipelines,
+    pipelinesOf(context),
     limits.gateway.pipelines,
     (sink) => new Pipeline(context, sink),
   );

@@ -25,11 +25,15 @@ import { Problem, problemDocument, problemOf } from "../../../http/responses/pro
 import { refuseDeleted } from "../../namespaces/deleted.ts";
 import type { Conversation, SocketSink } from "../../../http/streams/socket-sink.ts";
 import { strictJson } from "../../../http/bodies/strict-json.ts";
-import { isSpent, type RequestContext } from "../../../context.ts";
+import { isSpent, memoryPart, type RequestContext } from "../../../context.ts";
 import { writeRequest } from "../../../replica-client/writes.ts";
 import type { BacklogCounter } from "../../../../src/support/memory/backlogs.ts";
+import { ConnectionLimit } from "../../../http/streams/connection-limit.ts";
 import { meanBytes, postponedReads } from "./pipeline-reads.ts";
 import { PipelineWindow } from "./pipeline-window.ts";
+
+/** The open pipelines of this isolate. */
+export const pipelinesOf = memoryPart(() => new ConnectionLimit());
 
 /** Close codes of RFC 6455, section 7.4.1. */
 const unsupportedData = 1003;
@@ -357,10 +361,10 @@ const memoryOf = ({ parsed, size }: Waiting): number =>
   limits.memory.waitingRequestBytes + parsed.key.stored.length + (isCounted(size) ? 0 : size);
 
 /** The bytes that one client may leave unread. The limit shrinks with the number of pipelines. */
-const unreadBytes = ({ memory }: RequestContext): number =>
+const unreadBytes = (context: RequestContext): number =>
   Math.min(
     limits.gateway.pipelineUnreadBytes,
-    limits.gateway.pipelinesUnreadBytes / Math.max(1, memory.pipelines.size),
+    limits.gateway.pipelinesUnreadBytes / Math.max(1, pipelinesOf(context).size),
   );
 
 function answerOf({ id, parsed, consistency }: Waiting, part: Part | undefined): object {

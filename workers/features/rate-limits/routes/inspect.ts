@@ -18,6 +18,7 @@ import { readCodes, readResponseHeaders, writeCodes } from "../../../replica-cli
 import { writeHeaders, writeResponseHeaders } from "../../../replica-client/route-parts.ts";
 import { write } from "../../../replica-client/writes.ts";
 import { memoryKey } from "../../../isolate/memory.ts";
+import { refusalsOf } from "../taking.ts";
 import { demandOf, meanings, nameSegment, perRule, perSchema, standingFields, standingToJson } from "./limit-json.ts";
 
 const { nameBytes, permits, perSeconds } = limits.rateLimits;
@@ -175,7 +176,7 @@ async function reset({ request, params: { name }, context }: Call<typeof resetRo
   const requested = { method: "DELETE", path: `/limits/${name}`, condition: "always", body: new Uint8Array(0) };
   const operation = { type: "reset-limit", name } as const;
   const { outcome, headers } = await write(context, request.headers, requested, operation, "deleted");
-  context.memory.limitRefusals.forget(memoryKey(context, name));
+  refusalsOf(context).forget(memoryKey(context, name));
   return jsonResponse({ reset: outcome.existed }, 200, headers);
 }
 
@@ -184,7 +185,7 @@ async function refund({ request, params, body, context }: Call<typeof refundRout
   const requested = { method: "PATCH", path: `/limits/${name}`, condition: "always", body: utf8(String(count)) };
   const operation = { type: "refund-permits", name, count } as const;
   const { outcome, headers } = await write(context, request.headers, requested, operation, "deleted");
-  context.memory.limitRefusals.forget(memoryKey(context, name));
+  refusalsOf(context).forget(memoryKey(context, name));
   return jsonResponse({ refunded: outcome.existed }, 200, headers);
 }
 

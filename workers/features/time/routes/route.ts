@@ -19,7 +19,7 @@ import type { Query } from "../../../http/routing/query.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { wantsSocket } from "../../../http/streams/sockets.ts";
 import { readRequestedClock, timeResponse } from "../response.ts";
-import { counterKey, spend } from "../../../http/permissions/time-rate-limit.ts";
+import { counterKey, spend, timeBucketsOf } from "../../../http/permissions/time-rate-limit.ts";
 import { countedAddress } from "../counted-address.ts";
 import { keySetOf, timeKeyOf } from "../keys.ts";
 import { packetAnswer, packetRefusal, packetType, requestIn } from "../packet.ts";
@@ -238,7 +238,7 @@ const uncached = { "cache-control": "no-store" };
  */
 async function countRequest({ request, env, context, arrived }: Call, region: string | null = null): Promise<void> {
   const key = counterKey(countedAddress(context, request.headers), region);
-  await spend(key, env.TIME_RATE, context.memory.timeBudgets, arrived);
+  await spend(key, env.TIME_RATE, timeBucketsOf(context), arrived);
 }
 
 /** @throws {Problem} if the query has one of these parameters. `where` tells the client the right place. */

@@ -3,20 +3,24 @@
  * between, and closes the socket when an API token loses its permission, or root must show its token again (Z3, Z40).
  */
 import { limits } from "../../../../src/support/limits.ts";
-import type { RequestContext } from "../../../context.ts";
+import { memoryPart, type RequestContext } from "../../../context.ts";
 import { answerSocket } from "../../../http/streams/server-socket.ts";
 import type { Conversation, SocketSink } from "../../../http/streams/socket-sink.ts";
+import { ConnectionLimit } from "../../../http/streams/connection-limit.ts";
 
 /** WebSocket close codes: 1012 asks the client to reconnect, and 4408 means that it does not read its messages. */
 const [reconnect, tooSlow] = [1012, 4408];
 
+/** The watches of the root token and those of API tokens have separate limits. */
+const rootWatchesOf = memoryPart(() => new ConnectionLimit());
+const tokenWatchesOf = memoryPart(() => new ConnectionLimit());
+
 /** @param context must already have passed the permission check for the watch. */
 export function relayWatch(context: RequestContext, headers: Headers, replica: WebSocket): Response {
-  const { rootWatches, relayedWatches } = context.memory;
   const [connections, most] =
     context.access === null
-      ? [rootWatches, limits.watches.watchSockets]
-      : [relayedWatches, limits.gateway.relayedWatches];
+      ? [rootWatchesOf(context), limits.watches.watchSockets]
+      : [tokenWatchesOf(context), limits.gateway.relayedWatches];
   return answerSocket(context, headers, connections, most, (client) => relay(client, replica));
 }
 

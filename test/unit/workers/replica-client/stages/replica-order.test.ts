@@ -9,6 +9,7 @@ import { callReplica } from "../../../../../workers/replica-client/stages/call.t
 import { leaderFor } from "../../../../../workers/replica-client/stages/replica-order.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 import { write } from "../../../replica/harness.ts";
+import { leadersOf } from "../../../../../workers/replica-client/memory/leaders.ts";
 
 const slow = limits.log.slowMs;
 const reply = encodeClientReply({
@@ -34,14 +35,14 @@ async function leaderAfter(
   const context = { ...contextWith(async () => reply), now: () => now };
 
   for (const tookMs of durationsMs) {
-    context.memory.leaders.record(context.namespace, "enam", now);
+    leadersOf(context).record(context.namespace, "enam", now);
     const call = callReplica(context, region, [{ request, body: encodeClientBody(request), waits: [] }], 5_000);
     now += tookMs;
     await call;
   }
 
   now += pauseMs;
-  context.memory.leaders.record(context.namespace, "enam", now);
+  leadersOf(context).record(context.namespace, "enam", now);
   return leaderFor(context, write);
 }
 
