@@ -17,18 +17,23 @@ export interface Read<Type extends QueryResult["type"]> {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/**
- * @param movedKeys `old` returns the keys that a move has left behind (SPEC O11).
- * @throws {Problem} if no replica could answer, or as `found` does.
- */
+interface ReadOptions {
+  /** `old` returns the keys that a move has left behind (SPEC O11). By default, a read of them is refused. */
+  readonly movedKeys?: "old";
+  /** In a quiet namespace, the second replica gets its copy of the read after at most this time. */
+  readonly firstCopyMs?: number | undefined;
+}
+
+/** @throws {Problem} if no replica could answer, or as `found` does. */
 export async function read<Type extends QueryResult["type"]>(
   context: RequestContext,
   consistency: Consistency,
   query: StoreQuery,
   type: Type,
-  movedKeys: "refused" | "old" = "refused",
+  { movedKeys, firstCopyMs }: ReadOptions = {},
 ): Promise<Read<Type>> {
-  const { region, reply } = await askReplicas(context, { type: "read", consistency, query }).catch(withoutDoubt);
+  const request = { type: "read", consistency, query } as const;
+  const { region, reply } = await askReplicas(context, request, Infinity, firstCopyMs).catch(withoutDoubt);
   assert(reply.type === "result", "a read is answered with a result");
   const result = withoutSecrets(context, reply.result);
   if (movedKeys === "old") {

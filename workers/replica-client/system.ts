@@ -50,6 +50,7 @@ const linearizable: Consistency = { type: "linearizable" };
 
 /**
  * Reads several keys at one revision. `T` lists the type of each key's value.
+ * @param firstCopyMs as in `read`.
  * @returns the records in the order of `keys`, with null for a key that does not exist.
  * @throws {Problem} like `read`.
  */
@@ -57,11 +58,12 @@ export async function readRecords<const T extends readonly unknown[]>(
   context: RequestContext,
   keys: { readonly [At in keyof T]: ByteString },
   consistency: Consistency = linearizable,
+  firstCopyMs?: number,
 ): Promise<{ readonly records: { readonly [At in keyof T]: Stored<T[At]> | null }; readonly revision: Revision }> {
   // A transaction without comparisons always runs its branch `success`, which here has one read for each key.
   const success = keys.map((key): TxnOperation => ({ type: "range", query: allOf({ key, end: null }) }));
   const query = { type: "transaction", transaction: { compares: [], success, failure: [] } } as const;
-  const { result, revision } = await read(systemContext(context), consistency, query, "transaction");
+  const { result, revision } = await read(systemContext(context), consistency, query, "transaction", { firstCopyMs });
 
   const entries = result.responses.map((one) => (one.type === "range" ? one.entries[0] : undefined));
   const records = entries.map((entry) => (entry === undefined ? null : storedIn(entry)));

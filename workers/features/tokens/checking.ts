@@ -71,7 +71,7 @@ export async function awaitCheck(
   const tokenId = credential?.token.id ?? formOf(secret).id;
   const firstCopyMs = firstCopyMsOf(context);
   const readSecret: ReadSecret = async (how) =>
-    readCredential({ ...context, firstCopyMs }, digest, tokenId, consistencies[how]);
+    readCredential(context, digest, tokenId, consistencies[how], firstCopyMs);
 
   // Case 1: the majority answers in time. A check that fails is treated like one that times out.
   const check = shareCheck(context, secret, async () => runCheck(context, secret, kind, readSecret));

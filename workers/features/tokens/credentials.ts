@@ -28,23 +28,25 @@ export interface StoredSecret extends SecretRead {
 /**
  * Reads both records of a credential at one revision.
  * @param id the token's id, if it is known. Otherwise a further read finds it first.
+ * @param firstCopyMs as in `read`.
  */
 export async function readCredential(
   context: RequestContext,
   digest: string,
   id: string | undefined,
   consistency?: Consistency,
+  firstCopyMs?: number,
 ): Promise<StoredSecret> {
   const secretKey = systemKey("secret", digest);
   if (id === undefined) {
-    const { records, revision } = await readRecords<[SecretRecord]>(context, [secretKey], consistency);
+    const { records, revision } = await readRecords<[SecretRecord]>(context, [secretKey], consistency, firstCopyMs);
     const [found] = records;
     if (found === null) return notFound(revision, { wasIssued: false });
-    return readCredential(context, digest, found.value.id, consistency);
+    return readCredential(context, digest, found.value.id, consistency, firstCopyMs);
   }
 
   const keys = [secretKey, systemKey("token", id)] as const;
-  const { records, revision } = await readRecords<[SecretRecord, TokenRecord]>(context, keys, consistency);
+  const { records, revision } = await readRecords<[SecretRecord, TokenRecord]>(context, keys, consistency, firstCopyMs);
   const [secret, token] = records;
   if (secret === null || token === null) return notFound(revision, { wasIssued: secret !== null });
 

@@ -23,16 +23,17 @@ import type { Settled, Stage } from "./stage.ts";
 
 export const authorizeAndAudit =
   <Answer extends Settled>(next: Stage<Answer>): Stage<Answer> =>
-  (context, request, until) =>
+  (context, request, until, firstCopyMs) =>
     context.access === null
-      ? audited(context, request, next(context, request, until))
-      : sendIfPermitted(next, context, request, until);
+      ? audited(context, request, next(context, request, until, firstCopyMs))
+      : sendIfPermitted(next, context, request, until, firstCopyMs);
 
 async function sendIfPermitted<Answer extends Settled>(
   next: Stage<Answer>,
   context: RequestContext,
   given: ClientRequest,
   until: number,
+  firstCopyMs: number | undefined,
 ): Promise<Answer> {
   // The request may have run for so long that the cached record of its token is too old. Read the token again (Z11).
   if (isOutdated(context)) await recheck(context);
@@ -45,7 +46,7 @@ async function sendIfPermitted<Answer extends Settled>(
   // own check, so the later stages get the real transport, which is kept in `access.token`.
   const transport = context.access?.token.transport ?? context.transport;
   const permitted = transport === context.transport ? context : { ...context, transport };
-  return audited(permitted, request, next(permitted, request, until));
+  return audited(permitted, request, next(permitted, request, until, firstCopyMs));
 }
 
 /**

@@ -22,6 +22,7 @@ export class ReplicaAttempts {
   readonly #request: ClientRequest;
   readonly #arrivedAt: number;
   readonly #until: number;
+  readonly #firstCopyMs: number | undefined;
   /** The unanswered copies by region, in the order in which they were sent. */
   readonly #open = new Map<string, Promise<Settled>>();
   #newestWait: AnswerWait | undefined;
@@ -32,12 +33,20 @@ export class ReplicaAttempts {
   #untried: string[];
 
   /** @param order the regions in the order in which they are tried. */
-  constructor(next: SendToOne, context: RequestContext, request: ClientRequest, until: number, order: string[]) {
+  constructor(
+    next: SendToOne,
+    context: RequestContext,
+    request: ClientRequest,
+    until: number,
+    order: string[],
+    firstCopyMs?: number,
+  ) {
     this.#next = next;
     this.#context = context;
     this.#request = request;
     this.#arrivedAt = context.now();
     this.#until = until;
+    this.#firstCopyMs = firstCopyMs;
     this.#replicas = replicasOf(context);
     this.#untried = order;
   }
@@ -72,7 +81,7 @@ export class ReplicaAttempts {
     const { dueAt } = this.#newestWait;
 
     // The lookup of a token sends its first further copy sooner, if no replica has sent anything for long (L38).
-    const { firstCopyMs } = this.#context;
+    const firstCopyMs = this.#firstCopyMs;
     const isHurried = firstCopyMs !== undefined && this.#firstLateWait === undefined && isQuiet(this.#context);
     return isHurried ? Math.min(dueAt, this.#arrivedAt + firstCopyMs) : dueAt;
   }

@@ -5,8 +5,17 @@ import type { AnswerWait } from "./answer-wait.ts";
 
 export type { ReplicaReply };
 
-/** A stage up to the choice of a replica. @param until the request's deadline, by `context.now()`. */
-export type Stage<Result> = (context: RequestContext, request: ClientRequest, until: number) => Promise<Result>;
+/**
+ * A stage up to the choice of a replica.
+ * @param until the request's deadline, by `context.now()`.
+ * @param firstCopyMs only for a read. In a quiet namespace, the second replica gets its copy after at most this time.
+ */
+export type Stage<Result> = (
+  context: RequestContext,
+  request: ClientRequest,
+  until: number,
+  firstCopyMs?: number,
+) => Promise<Result>;
 
 /** Such a stage throws a `Problem` if no replica gives a successful answer. */
 export type SendToAny = Stage<ReplicaReply>;
