@@ -64,6 +64,43 @@ describe("import direction", () => {
   });
 });
 
+describe("the layers of the workers", () => {
+  const check = (file: string, target: string, isTypeOnly: boolean): string | undefined =>
+    checkImport(`workers/${file}`, `./${posix.relative(posix.dirname(file), target)}`, isTypeOnly);
+
+  it.each([
+    ["bindings.ts", "config.ts"],
+    ["isolate/scheduler/turns.ts", "adapters/port.ts"],
+    ["isolate/memory.ts", "isolate/scheduler/turns.ts"],
+    ["context.ts", "isolate/memory.ts"],
+    ["isolate/lane.ts", "isolate/memory.ts"],
+    ["isolate/lane.ts", "context.ts"],
+    ["http/guards.ts", "isolate/lane.ts"],
+    ["http/guards.ts", "adapters/port.ts"],
+    ["replica-client/reads.ts", "isolate/memory.ts"],
+    ["arrival.ts", "http/routing/dispatch.ts"],
+    ["arrival.ts", "features/tokens/namespaces.ts"],
+    ["objects/checker.ts", "arrival.ts"],
+    ["objects/replica/replica-executor.ts", "objects/shared/observed.ts"],
+    ["gateway/scheduled.ts", "arrival.ts"],
+    ["gateway.ts", "gateway/app.ts"],
+    ["gateway.ts", "objects/replica.ts"],
+    ["package.ts", "gateway.ts"],
+    ["testing/server.ts", "package.ts"],
+  ])("%s may import %s, which may not even import its types", (upper, lower) => {
+    expect(check(upper, lower, false)).toBeUndefined();
+    expect(check(lower, upper, true)).toBeTypeOf("string");
+  });
+
+  it("lets no object import another", () => {
+    expect(check("objects/replica.ts", "objects/acceptor/storage/acceptor-storage.ts", true)).toBeTypeOf("string");
+  });
+
+  it("refuses a file that has no layer", () => {
+    expect(check("new.ts", "config.ts", false)).toBeTypeOf("string");
+  });
+});
+
 describe("the layers of the store", () => {
   const check = (file: string, target: string, isTypeOnly: boolean): string | undefined =>
     checkImport(`src/store/${file}`, `./${posix.relative(posix.dirname(file), target)}`, isTypeOnly);

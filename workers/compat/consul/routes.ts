@@ -2,7 +2,6 @@
  * The routes of Consul's HTTP API: `/v1/...`. All errors have Consul's form. Unsupported endpoints get 404 or 501 with
  * an explanation. `docs/reference/consul.md` lists them.
  */
-import type { Context } from "hono";
 import type { NeedJson } from "../../../src/tokens/needs.ts";
 import { aclEndpoints } from "./acl.ts";
 import { agentCheckEndpoints } from "./services/agent-checks.ts";
@@ -20,9 +19,8 @@ import { prometheusEndpoints } from "./services/prometheus.ts";
 import { sessionEndpoints } from "./kv/session.ts";
 import { statusEndpoints } from "./status.ts";
 import { txnEndpoints } from "./kv/txn.ts";
-import type { GatewayEnv } from "../../arrival.ts";
 import type { Traffic } from "../../context.ts";
-import type { App } from "../../http/routing/dispatch.ts";
+import type { App, RouteContext } from "../../http/routing/dispatch.ts";
 import { Problem } from "../../http/responses/problems.ts";
 import { needsOfScope, type Permission } from "../../http/routing/permissions.ts";
 
@@ -73,7 +71,7 @@ export function addConsulRoutes(app: App): void {
     app.all(path, answerCall);
 }
 
-async function answerCall({ req, env, var: variables }: Context<GatewayEnv>): Promise<Response> {
+async function answerCall({ req, env, var: variables }: RouteContext): Promise<Response> {
   const { agent, endpoint } = consulPathOf(req.path) ?? { agent: null, endpoint: "" };
   if (agent === null) return plainText("Invalid node name in /agent/{node}/v1", 400);
   // `GET /v1/kv?recurse` is served like `/v1/kv/?recurse`, to which Consul would redirect it.

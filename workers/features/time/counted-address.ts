@@ -2,7 +2,7 @@
 import type { RequestContext } from "../../context.ts";
 import { isLocalAddress } from "../../http/permissions/addresses.ts";
 import { anonymous, root } from "../../http/permissions/principal.ts";
-import { addressOf } from "../../http/permissions/time-rate-limit.ts";
+import { addressOf } from "../../adapters/client-address.ts";
 
 /** @returns null if the request does not count. An API token has its own `rate` instead. */
 export function countedAddress({ principal, open }: RequestContext, headers: Headers): string | null {

@@ -59,9 +59,6 @@ export class Budget {
   }
 }
 
-/** The client's address. When deployed, the platform sets this header and overwrites a value from the client. */
-export const addressOf = (headers: Headers): string | null => headers.get("cf-connecting-ip");
-
 /**
  * The key under which a request is counted. Each region's clock has its own count, as each NTP server has. So clients
  * that poll all regions are not counted several times, and do not use up the requests for the list of regions.

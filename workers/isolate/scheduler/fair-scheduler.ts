@@ -7,8 +7,8 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
+import { addressOf } from "../../adapters/client-address.ts";
 import { Activity } from "./activity.ts";
-import { addressOf } from "../../http/permissions/time-rate-limit.ts";
 import { Turns, type Entrant } from "./turns.ts";
 import type { Verdict } from "./waiting-queue.ts";
 

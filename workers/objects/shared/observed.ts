@@ -2,7 +2,6 @@
 import { limits } from "../../../src/support/limits.ts";
 import { hangKey, testObserver } from "../../../src/support/test-hooks.ts";
 import { isolateMemory } from "../../isolate/memory.ts";
-import type { ReplicaExecutor } from "../replica/replica-executor.ts";
 
 export interface Hangable {
   readonly object: object;
@@ -10,10 +9,10 @@ export interface Hangable {
   readonly objects: { get(id: DurableObjectId): unknown; getByName(name: string): unknown };
 }
 
-export interface Observed extends Hangable {
+export interface Observed<Executor> extends Hangable {
   readonly object: { alarm(): Promise<void> };
   /** Only of a replica, and only after its constructor has returned. */
-  readonly executor?: () => ReplicaExecutor;
+  readonly executor?: () => Executor;
   /** The code for tests is another bundle, so it cannot import these two. */
   readonly memory: typeof isolateMemory;
   readonly limits: typeof limits;
@@ -22,7 +21,7 @@ export interface Observed extends Hangable {
 export const showToHangs = (object: Hangable): void =>
   (Reflect.get(globalThis, hangKey) as ((object: Hangable) => void) | undefined)?.(object);
 
-export function showToTests(object: Omit<Observed, "memory" | "limits">): void {
-  testObserver<Observed>()?.created({ ...object, memory: isolateMemory, limits });
+export function showToTests<Executor = never>(object: Omit<Observed<Executor>, "memory" | "limits">): void {
+  testObserver<Observed<Executor>>()?.created({ ...object, memory: isolateMemory, limits });
   showToHangs(object);
 }
