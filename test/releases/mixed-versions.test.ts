@@ -3,9 +3,12 @@
  * rollback it is the reverse. This plays both states with the last release. Skipped in a clone without its commit.
  */
 import { randomUUID } from "node:crypto";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
+import type { Operation } from "../../src/store/shared/command.ts";
 import { SEMANTICS } from "../../src/store/shared/semantics.ts";
+import type { FieldTable } from "./mixed/fields.ts";
 import { startMixed, type Mixed } from "./mixed/launch.ts";
 import { allParts, partsOfMessage } from "./mixed/parts.ts";
 import {
@@ -18,7 +21,7 @@ import {
   type Requests,
 } from "./mixed/requests.ts";
 import { changedResponses } from "./recorded/breaks.ts";
-import { checkoutOf, isMissingRelease } from "./recorded/checkout.ts";
+import { checkoutOf, isMissingRelease, releasesDirectory } from "./recorded/checkout.ts";
 import { Busy, Client, type Answer } from "./recorded/client.ts";
 import { textIn } from "./recorded/json.ts";
 import { playAll } from "./recorded/play.ts";
@@ -74,6 +77,34 @@ describe.skipIf(older === "")(`[W1] beside ${lastRelease}`, { concurrent: true, 
       expect(await readsAfterMove(synod)).toEqual({ key: 410, wider: ["c"], watch: 410 });
       expect(await lastingProblems(synod)).toEqual([]);
     });
+  });
+
+  it("[L10] a new field of a command without its semantics is caught", async (test) => {
+    const mistaken = mkdtempSync(join(releasesDirectory, "mistaken-"));
+    test.onTestFinished(() => rmSync(mistaken, { recursive: true, force: true }));
+    for (const name of ["src", "workers", "console", "scripts", "package.json"])
+      cpSync(join(current, name), join(mistaken, name), { recursive: true });
+
+    // The mistake: a grant gets a third field, and `semanticsOf` gets no case for it.
+    const file = join(mistaken, "src/store/commands/lease-operations.ts");
+    const [source, grant] = [readFileSync(file, "utf8"), "pack: ({ lease, ttlMs }) => [lease, ttlMs"];
+    expect(source).toContain(grant);
+    writeFileSync(file, source.replace(grant, `${grant}, true`));
+
+    const played = withMixed(mistaken, older, async (synod) => {
+      await answersTo(synod, async (client) => client.send("grant", "POST /leases", { ttl: 600 }));
+    });
+    await test.expect(played).rejects.toThrow(/the object refuses the call.*600000,true/);
+  });
+
+  it("[L10] the compiler demands that a new field of a command is listed, so that a request must send it", () => {
+    type WithField = Operation & { readonly added?: true };
+    const fields = { lease: true, ttlMs: true } as const;
+    // @ts-expect-error -- the fields of a grant lack `added`
+    fields satisfies FieldTable<WithField>["grant"];
+    expect(allParts()).toEqual(
+      expect.arrayContaining(["command.guard", "write.put.ttl", "write.jobs.run.retry.force"]),
+    );
   });
 
   it("the lists of exceptions name only parts that exist", () => {

@@ -19,7 +19,7 @@ export interface UnknownSemantics {
 
 /**
  * @param commands texts from `encodeCommand`. They are joined without encoding them again.
- * @param semantics the lowest semantics that support all of them (SPEC L10).
+ * @param semantics semantics that support all of them (SPEC L10).
  */
 export function encodeBatch(stamp: LogTime, commands: readonly string[], semantics: number): string {
   return `[${semantics},${stamp},[${commands.join(",")}]]`;
@@ -33,7 +33,7 @@ export function decodeBatch(text: string): Batch | UnknownSemantics | Malformed 
   const [semantics, stamp, listed, ...rest] = value;
   if (!isWhole(semantics, 1, Number.MAX_SAFE_INTEGER)) return malformed("batch semantics");
   if (semantics > SEMANTICS) return { type: "unknown-semantics", semantics };
-  if (semantics < logSemantics.largeValues && text.length > limits.log.batchBytes) return malformed("batch too large");
+  if (exceedsOlderLimit(text, semantics)) return malformed("batch too large");
   if (rest.length > 0) return malformed("a batch has three parts");
   if (!isTime(stamp)) return malformed("batch stamp");
   if (!isList(listed) || listed.length > limits.log.batchCommands) return malformed("batch commands");
@@ -49,3 +49,7 @@ export function decodeBatch(text: string): Batch | UnknownSemantics | Malformed 
 
 /** The timestamp of an encoded batch, read without decoding the rest. 0 if the text has none. */
 export const stampOf = (text: string): number => Number(/^\[\d+,(\d+),/.exec(text)?.[1] ?? 0);
+
+/** The rule of stored logs: before `largeValues`, a batch had a lower limit (L16). */
+const exceedsOlderLimit = (text: string, semantics: number): boolean =>
+  semantics < logSemantics.largeValues && text.length > limits.log.batchBytes;

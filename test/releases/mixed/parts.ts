@@ -5,15 +5,11 @@
  * `read.query.instances.lookup.tags` or `read.query.instances.lookup.health=passing`.
  */
 import type { Operation } from "../../../src/store/shared/command.ts";
-import { operationTable } from "../../../src/store/commands/operation-table.ts";
-import { jobCommands } from "../../../src/store/jobs/commands.ts";
-import { queueCommands } from "../../../src/store/jobs/queues/queue-commands.ts";
-import { scheduleCommands } from "../../../src/store/jobs/schedules/commands.ts";
-import { runCommands } from "../../../src/store/jobs/workflows/commands.ts";
 import { restoreCommands } from "../../../src/store/restore/command.ts";
 import { decodeClientRequest, requestSchema } from "../../../src/wire/client-codec.ts";
 import { queryCodec, queryTable } from "../../../src/wire/query-table.ts";
 import { isObject, listIn, memberOf, type Json } from "../recorded/json.ts";
+import { commandFields, jobFields, operationFields, queueFields, runFields, scheduleFields } from "./fields.ts";
 
 /** The members of a valibot schema that lead to further parts. */
 interface Schema {
@@ -24,22 +20,24 @@ interface Schema {
   readonly literal?: unknown;
 }
 
-type CommandTable = Readonly<Record<string, { readonly tag: string; readonly fields?: object }>>;
+/** By the type of a command: an object whose keys are its fields. */
+type CommandTable = Readonly<Record<string, object>>;
 
 /** The tables of the commands that are inside another command, by the part that contains them. */
 const innerTables: Readonly<Record<string, CommandTable>> = {
-  "write.restore": restoreCommands,
-  "write.jobs": jobCommands,
-  "write.jobs.queue": queueCommands,
-  "write.jobs.run": runCommands,
-  "write.jobs.schedule": scheduleCommands,
+  "write.restore": Object.fromEntries(Object.keys(restoreCommands).map((type) => [type, {}])),
+  "write.jobs": jobFields,
+  "write.jobs.queue": queueFields,
+  "write.jobs.run": runFields,
+  "write.jobs.schedule": scheduleFields,
 };
 
 const below = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
 
 export const allParts = (): readonly string[] => [
   ...partsOfSchema(requestSchema, ""),
-  ...partsOfTable(operationTable, "write"),
+  ...Object.keys(commandFields).map((name) => below("command", name)),
+  ...partsOfTable(operationFields, "write"),
 ];
 
 function partsOfSchema(schema: Schema, path: string): readonly string[] {
@@ -61,7 +59,7 @@ function partsOfSchema(schema: Schema, path: string): readonly string[] {
 }
 
 function partsOfTable(table: CommandTable, path: string): readonly string[] {
-  return Object.entries(table).flatMap(([type, { fields = {} }]) => {
+  return Object.entries(table).flatMap(([type, fields]) => {
     const own = below(path, type);
     const inner = innerTables[own];
     if (inner !== undefined) return [own, ...partsOfTable(inner, own)];
@@ -83,7 +81,9 @@ export function partsOfMessage(message: string): readonly string[] {
   const requests = decoded.body.type === "batch" ? decoded.body.requests : [decoded.body];
   const commandParts = requests.flatMap((request) => {
     const write = request.type === "claim" ? request.write : request;
-    return write.type === "write" ? partsOfCommand(write.operation, "write") : [];
+    if (write.type !== "write") return [];
+    const around = Object.entries(write).filter(([, value]) => value !== undefined);
+    return [...around.map(([name]) => below("command", name)), ...partsOfCommand(write.operation, "write")];
   });
 
   return [...plainParts, ...commandParts];

@@ -37,6 +37,7 @@ export const newerValues: Readonly<Record<string, Requests>> = {};
 
 /** By part: why no request sends it. An entry also covers the parts below its own. */
 export const notSent: Readonly<Record<string, string>> = {
+  "command.again": "only a replica adds it, to a write that had a temporary refusal",
   "write.expire": "only a replica ends an expired lease",
   "write.expire-keys": "only a replica ends expired keys",
   "write.grace": "only a replica renews a lease after an outage",

@@ -2,24 +2,22 @@
  * The orders in `advance.ts` that matter. Under load, a later event makes up for work that an event has left undone, so
  * the simulator notices few wrong orders. These tests look at the effects of a single event.
  */
-import { afterEach, expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { ballot } from "../../../src/paxos/ballot.ts";
 import { firstSet } from "../../../src/paxos/membership.ts";
 import type { ClientRequest } from "../../../src/replica/messages.ts";
 import type { Send, StepEffects } from "../../../src/replica/step.ts";
-import { operationTable } from "../../../src/store/commands/operation-table.ts";
 import { SEMANTICS } from "../../../src/store/shared/semantics.ts";
 import type { Store } from "../../../src/store/store.ts";
-import { logTime, requestId, revision, slot } from "../../../src/support/brand.ts";
+import { logTime, requestId, slot } from "../../../src/support/brand.ts";
 import { utf8 } from "../../../src/support/bytes.ts";
 import { limits } from "../../../src/support/limits.ts";
 import { version } from "../../../src/support/version.ts";
 import { Driver, grant, put } from "../../support/store/driver.ts";
+import { newestOperation } from "../../support/store/newest-operation.ts";
 import { Jobs, newJob } from "../../support/store/job-driver.ts";
 import { Schedules } from "../store/jobs/schedules/driver.ts";
 import { members, read, ReplicaHarness, write } from "./harness.ts";
-
-afterEach(() => vi.restoreAllMocks());
 
 const kindOf = ({ message }: Send): string => (message.type === "protocol" ? message.body.type : message.type);
 const kindsIn = ({ send }: StepEffects): readonly string[] => [...new Set(send.map(kindOf))];
@@ -131,9 +129,8 @@ it("[L13] the event that finds wrong rows asks for a snapshot", () => {
 });
 
 it("[L4] a write that waits for the peers' versions is answered although the replica has halted", () => {
-  vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(SEMANTICS);
   const harness = follower();
-  harness.ask(1, { ...write, operation: { type: "compact", revision: revision(1) } });
+  harness.ask(1, { ...write, operation: newestOperation });
   harness.learn("no batch");
   expect(harness.answer(1)).toBeNull();
 
@@ -161,9 +158,8 @@ it("[M21] a read sends no barrier to a new acceptor set that is still opening", 
 });
 
 it("[L10] the event that brings the last peer's version proposes the write that has waited for it", () => {
-  vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(SEMANTICS);
   const harness = leader();
-  harness.ask(1, { ...write, id: requestId("newest"), operation: { type: "compact", revision: revision(1) } });
+  harness.ask(1, { ...write, id: requestId("newest"), operation: newestOperation });
   for (const from of ["enam", "weur"])
     harness.step({ type: "peer", handle: 0, from, request: { type: "digest", applied: slot(1), knows: SEMANTICS } });
 

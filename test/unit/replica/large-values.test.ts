@@ -1,8 +1,10 @@
-/** Large values at a replica: what older peers are spared, and how much memory one event takes. */
+/** Large values at a replica: their batches, and how much memory one event takes. */
 import { describe, expect, it, vi } from "vitest";
 import type { ReadRequest, WatchRequest } from "../../../src/replica/messages.ts";
 import { commandKey, decodeCommands, PendingCommands } from "../../../src/replica/writes/pending-commands.ts";
 import { Step } from "../../../src/replica/step.ts";
+import { decodeBatch } from "../../../src/store/commands/batch-codec.ts";
+import { oldestPeerSemantics } from "../../../src/store/shared/semantics.ts";
 import { encodeCommand } from "../../../src/store/commands/command-codec.ts";
 import type { Operation } from "../../../src/store/shared/command.ts";
 import { startOf } from "../../../src/store/engine/history/events.ts";
@@ -24,52 +26,19 @@ describe.each<readonly [string, Operation]>([
   ["a large value", put("a", "x".repeat(limits.requests.smallValueBytes + 1))],
   ["a long command of small values", manyValues],
 ])("[L16] %s", (_, operation) => {
-  /** A replica whose peers have reported semantics 6 and these. */
-  function asked(knows: number | null): ReplicaHarness {
+  it("is proposed in a batch that the last release accepts", () => {
     const harness = new ReplicaHarness(undefined, members);
-    reports(harness, "enam", 6);
-    if (knows !== null) reports(harness, "weur", knows);
     harness.ask(1, { ...write, operation });
-    return harness;
-  }
-  const reports = (harness: ReplicaHarness, from: string, knows: number): unknown =>
-    harness.step({ type: "peer", handle: 0, from, request: { type: "digest", applied: slot(0), knows } });
-  function proposals(harness: ReplicaHarness): readonly string[] {
     harness.acceptorsHaveNothing();
     harness.acceptorsPromise();
-    return accepts(harness);
-  }
-  function accepts(harness: ReplicaHarness): readonly string[] {
-    return harness.sent.flatMap(({ message }) =>
-      message.type === "protocol" && message.body.type === "accept" ? [message.body.value.slice(0, 3)] : [],
+    const batches = harness.sent.flatMap(({ message }) =>
+      message.type === "protocol" && message.body.type === "accept" ? [decodeBatch(message.body.value)] : [],
     );
-  }
-
-  it("is refused while a replica has semantics 5, with the name of its region", () => {
-    const harness = asked(5);
-    const detail: unknown = expect.stringContaining("weur last reported semantics 5");
-    expect(harness.answer(1)).toMatchObject({ failure: "unknown-semantics", outcome: "not-applied", detail });
-    expect(proposals(harness)).toEqual([]);
+    expect(batches).toMatchObject(many(3).map(() => ({ semantics: oldestPeerSemantics })));
   });
 
-  it("waits for a replica that has not reported its semantics", () => {
-    const harness = asked(null);
-    expect(harness.answer(1)).toBeNull();
-    reports(harness, "weur", 6);
-    expect(proposals(harness)).toEqual(["[6,", "[6,", "[6,"]);
-  });
-
-  it("needs a batch with semantics 6, also after the log has recorded them, and if a peer forwards it", () => {
-    const harness = new ReplicaHarness(undefined, members);
-    for (const region of ["enam", "weur"]) reports(harness, region, 6);
-    harness.ask(1, write);
-    proposals(harness);
-    harness.acceptorsVote();
-    harness.now += 100;
-    harness.ask(2, { ...write, id: requestId("large"), operation });
-    expect(harness.store.provenSemantics).toBe(6);
-    expect(accepts(harness)).toEqual(["[6,", "[6,", "[6,"]);
-    expect(decodeCommands([encodeCommand(new Driver().command(operation))])?.[0]?.semantics).toBe(6);
+  it("is accepted from a peer that forwards it", () => {
+    expect(decodeCommands([encodeCommand(new Driver().command(operation))])).toHaveLength(1);
   });
 });
 

@@ -1,14 +1,15 @@
 /** L10: which commands a replica admits, by the versions of its peers. */
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { requestId, revision, slot } from "../../../../src/support/brand.ts";
+import { describe, expect, it } from "vitest";
+import { requestId, slot } from "../../../../src/support/brand.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { encodeCommand } from "../../../../src/store/commands/command-codec.ts";
-import { operationTable } from "../../../../src/store/commands/operation-table.ts";
 import { oldestPeerSemantics, SEMANTICS } from "../../../../src/store/shared/semantics.ts";
 import { Driver, put, together } from "../../../support/store/driver.ts";
+import { newestOperation } from "../../../support/store/newest-operation.ts";
 import { ReplicaHarness, members, write } from "../harness.ts";
 
 const several = { ...write, id: requestId("t"), operation: together([put("a", "1"), put("b", "1")]) };
+const ofOldestPeer: unknown = expect.stringMatching(new RegExp(`^\\[${oldestPeerSemantics},`));
 const refusal = { type: "failed", failure: "unknown-semantics", outcome: "not-applied" };
 
 /** The messages that ask peers for their semantics. */
@@ -50,29 +51,28 @@ describe("the record of the semantics", () => {
     harness.ask(1, write);
     expect(asked(harness).map(({ to }) => to.region)).toEqual(["enam", "weur"]);
 
-    const leader = among(3, 3);
+    const leader = among(SEMANTICS, SEMANTICS);
     leader.ask(1, write);
-    expect(proposed(leader)).toEqual([expect.stringMatching(/^\[3,\d+,\[\["w"/)]);
+    expect(proposed(leader)).toEqual([expect.stringMatching(new RegExp(`^\\[${SEMANTICS},\\d+,\\[\\["w"`))]);
     leader.acceptorsVote();
     leader.now += 100;
     leader.ask(2, { ...write, id: requestId("second") });
-    expect(accepts(leader)).toEqual([expect.stringMatching(/^\[1,/)]);
+    expect(accepts(leader)).toEqual([ofOldestPeer]);
   });
 
   it("[L4] follows the last report in one empty batch, which uses no revision", () => {
-    const harness = among(3, 1);
+    const harness = among(SEMANTICS, oldestPeerSemantics);
     harness.ask(1, write);
-    expect(proposed(harness)[0]).toMatch(/^\[1,/);
+    expect(proposed(harness)).toEqual([ofOldestPeer]);
     harness.acceptorsVote();
     expect(accepts(harness)).toEqual([]);
     const before = harness.store.revision;
-    for (const knows of [2, 3]) {
-      harness.step({ type: "peer", handle: 0, from: "weur", request: { type: "digest", applied: slot(1), knows } });
-      harness.step({ type: "wake" });
-      expect(accepts(harness)).toEqual([`[${knows},${harness.now},[]]`]);
-      harness.acceptorsVote();
-      expect([harness.store.provenSemantics, accepts(harness)]).toEqual([knows, []]);
-    }
+    const knows = SEMANTICS;
+    harness.step({ type: "peer", handle: 0, from: "weur", request: { type: "digest", applied: slot(1), knows } });
+    harness.step({ type: "wake" });
+    expect(accepts(harness)).toEqual([`[${knows},${harness.now},[]]`]);
+    harness.acceptorsVote();
+    expect([harness.store.provenSemantics, accepts(harness)]).toEqual([knows, []]);
     expect(harness.store.revision).toBe(before);
   });
 });
@@ -81,14 +81,23 @@ describe("a command that the last release knows", () => {
   it("[L10] is proposed at once while the peers are silent, with the semantics of that version", () => {
     const harness = new ReplicaHarness(undefined, members);
     harness.ask(1, several);
-    expect(proposed(harness)).toEqual([expect.stringMatching(new RegExp(`^\\[${oldestPeerSemantics},`))]);
+    expect(proposed(harness)).toEqual([ofOldestPeer]);
   });
 
-  it("[L10] is refused if a peer has reported older semantics", () => {
-    const harness = among(SEMANTICS, 1);
-    harness.ask(1, several);
-    expect([harness.answer(1), proposed(harness)]).toMatchObject([refusal, []]);
-  });
+  it.each([1, 5, oldestPeerSemantics, SEMANTICS])(
+    "[L10] has the semantics of the last release in a stored log of semantics %i, whatever the peers report",
+    (stored) => {
+      const harness = among(stored, stored);
+      harness.learn(`[${stored},${harness.now},[]]`);
+      harness.takeOver(100);
+      expect(harness.store.provenSemantics).toBe(Math.max(stored, oldestPeerSemantics));
+
+      harness.now += 1000;
+      harness.sent.length = 0;
+      harness.ask(1, several);
+      expect(accepts(harness)).toEqual([ofOldestPeer]);
+    },
+  );
 
   it("[L10] is also admitted while the peers are silent if the log has data, and only the oldest semantics", () => {
     const [harness, original] = [new ReplicaHarness(undefined, members), new Driver()];
@@ -101,11 +110,8 @@ describe("a command that the last release knows", () => {
 });
 
 describe("a command of the newest semantics", () => {
-  // No command needs these semantics yet, so the test declares that `compact` does.
-  const newest = { ...write, operation: { type: "compact", revision: revision(1) } } as const;
+  const newest = { ...write, operation: newestOperation };
   const isProposed = [expect.stringMatching(new RegExp(`^\\[${SEMANTICS},`))];
-  beforeEach(() => void vi.spyOn(operationTable.compact, "since", "get").mockReturnValue(SEMANTICS));
-  afterEach(() => vi.restoreAllMocks());
 
   it("[L10] waits for the reports of the peers, and is then proposed", () => {
     const harness = new ReplicaHarness(undefined, members);

@@ -137,9 +137,8 @@ describe("how such a command travels", () => {
     expect(decoded(together([], [put("a", "1")]))).toMatchObject({ type: "malformed" });
   });
 
-  test("[L10] it stands in no batch of older semantics", () => {
+  test("[L10] it is read from a stored batch of semantics 2", () => {
     const text = encodeCommand(new Driver().command(together([put("a", "1"), put("b", "1")])));
-    expect(decodeBatch(encodeBatch(logTime(1), [text], 1))).toMatchObject({ type: "malformed" });
     expect(decodeBatch(encodeBatch(logTime(1), [text], 2))).toMatchObject({ semantics: 2 });
   });
 

@@ -1,56 +1,22 @@
 /** The sizes that need semantics 6, and the largest value in a store whose rows end at 2 MB. */
 import { describe, expect, it } from "vitest";
 import { decodeBatch } from "../../../../src/store/commands/batch-codec.ts";
-import { batchOverheadBytes, semanticsOfLength } from "../../../../src/store/commands/command-codec.ts";
+import { batchOverheadBytes, fitsBatch } from "../../../../src/store/commands/command-codec.ts";
 import type { Operation } from "../../../../src/store/shared/command.ts";
-import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
-import { leaseId, slot } from "../../../../src/support/brand.ts";
+import { slot } from "../../../../src/support/brand.ts";
 import { utf8 } from "../../../../src/support/bytes.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { bytesField } from "../../../../src/wire/bytes-field.ts";
-import { Driver, enqueue, key, loadFrom, put, smallLimits, together, txn } from "../../../support/store/driver.ts";
+import { Driver, loadFrom, put, smallLimits, txn } from "../../../support/store/driver.ts";
 import { backUp, commandsOf, newStore, restoring, run } from "../restore/driver.ts";
-import { nest, putStep, rangeStep, transaction } from "../../../support/store/transactions.ts";
+import { putStep, rangeStep, transaction } from "../../../support/store/transactions.ts";
 
 const KiB = 1024;
-const page = (packed: string): Operation =>
-  restoring({ type: "rows", id: "r", page: 0, rows: [["k", "ka", 2, 2, 1, null, packed], 7] });
 
 describe("[L16] semantics 6 are needed", () => {
-  it.each<readonly [string, number, (value: string) => Operation]>([
-    ["a put", 1, (value) => put("a", value)],
-    ["a branch", 1, (value) => txn(transaction([], [putStep("a", value), putStep("b", "")]))],
-    ["a nested branch", 1, (value) => txn(transaction([], [], [nest(transaction([], [putStep("a", value)]))]))],
-    ["an atomic operation", 2, (value) => together([put("b", "")], [put("a", value)])],
-    ["a candidate", 1, (value) => enqueue("e", "l", { value })],
-    [
-      "what an ended lease leaves",
-      2,
-      (value) => ({
-        type: "expire",
-        lease: leaseId("l"),
-        renewal: 1,
-        leaves: { value: utf8(value), beside: key("a") },
-      }),
-    ],
-    [
-      "a report's writes",
-      2,
-      (value) => ({
-        type: "jobs",
-        command: { type: "report", reports: [], writes: transaction([], [putStep("a", value)]) },
-      }),
-    ],
-    ["a restored text", 5, (value) => page(`t${value.slice(2)}é`)],
-    ["restored bytes", 5, (value) => page(`b${utf8(value).toBase64()}`)],
-  ])("above 512 KiB in %s", (_, before, operationWith) => {
-    const needed = [0, 1].map((more) => semanticsOf({ operation: operationWith("x".repeat(512 * KiB + more)) }));
-    expect(needed).toEqual([before, 6]);
-  });
-
-  it("for a command or a batch above 1 MiB, and none suffice above 3.5 MiB", () => {
-    const forBatch = (bytes: number) => semanticsOfLength("é".padEnd(bytes - batchOverheadBytes - 1));
-    expect([1024 * KiB, 1024 * KiB + 1, 3584 * KiB, 3584 * KiB + 1].map(forBatch)).toEqual([1, 6, 6, null]);
+  it("for a batch above 1 MiB, and none suffice above 3.5 MiB", () => {
+    const forBatch = (bytes: number) => fitsBatch("é".padEnd(bytes - batchOverheadBytes - 1));
+    expect([3584 * KiB, 3584 * KiB + 1].map(forBatch)).toEqual([true, false]);
     const decodes = (semantics: number, length: number) =>
       "commands" in decodeBatch(`[${semantics},1,[]]`.padEnd(length));
     expect([decodes(5, 1024 * KiB), decodes(5, 1024 * KiB + 1)]).toEqual([true, false]);

@@ -1,8 +1,11 @@
-/** The encodings of released commands and their semantics, which older replicas rely on. */
+/** The encodings of released commands, and the semantics of the batches in which stored logs have them. */
 import { expect, it } from "vitest";
+import { decodeBatch } from "../../../../src/store/commands/batch-codec.ts";
 import { decodeCommand, encodeCommand } from "../../../../src/store/commands/command-codec.ts";
-import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import { codecOf, variantCodec } from "../../../../src/store/shared/variants.ts";
+import { oldestPeerSemantics, SEMANTICS } from "../../../../src/store/shared/semantics.ts";
+import { Driver } from "../../../support/store/driver.ts";
+import { newestOperation } from "../../../support/store/newest-operation.ts";
 
 const put = '["p","ka","t1",-1,0,0]';
 const job = `"${"0".repeat(20)}"`;
@@ -41,7 +44,14 @@ it.each([
   const text = `["id",9,0,0,${rest}]`;
   const command = decodeCommand(text);
   if ("type" in command) throw new Error(command.reason);
-  expect([semanticsOf(command), encodeCommand(command)]).toEqual([semantics, text]);
+  expect(encodeCommand(command)).toBe(text);
+  expect(decodeBatch(`[${semantics},1,[${text}]]`)).toEqual({ semantics, stamp: 1, commands: [command] });
+});
+
+it("[L10] a page of a restore with a record of 0.17.0 is refused in a batch of 0.16.0", () => {
+  const command = encodeCommand(new Driver().command(newestOperation));
+  const decoded = [oldestPeerSemantics, SEMANTICS].map((semantics) => decodeBatch(`[${semantics},1,[${command}]]`));
+  expect(decoded).toMatchObject([{ reason: "an operation is newer than its batch" }, { semantics: SEMANTICS }]);
 });
 
 it("[W1] a table that gives two variants the same tag is refused when it is loaded", () => {

@@ -2,9 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { formatOf } from "../../../../src/backup/manifest.ts";
 import { growthOf } from "../../../../src/replica/writes/growth.ts";
-import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import type { Operation } from "../../../../src/store/shared/command.ts";
-import { logSemantics } from "../../../../src/store/shared/semantics.ts";
 import { fitTables } from "../../../../src/store/tables/page-digest.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { integerBetween, seededRandom } from "../../../../src/support/random.ts";
@@ -100,7 +98,6 @@ describe("the rule", () => {
     expect(take(driver, { cost: 4 })).toMatchObject({ allowed: false, remaining: 3, resetAfterMs: 50_000 });
     expect([driver.one(refund(9)), driver.one(refund(1))]).toMatchObject([{ existed: true }, { existed: false }]);
     expect(take(driver)).toMatchObject({ remaining: 4 });
-    expect(semanticsOf({ operation: refund(1) })).toBe(logSemantics.rulesOf050);
   });
 
   test("a reset frees all permits, also within a batch", () => {
@@ -201,8 +198,5 @@ describe("the rows", () => {
     driver.sql.all("DROP TABLE rate_limits");
     driver.reopen();
     expect(take(driver).allowed).toBe(true);
-    const rows = [["m", "a", 5, 1_000, [[1, 1, 1_001]]]];
-    const page = { type: "restore", command: { type: "rows", id: "r", page: 0, rows } } as const;
-    for (const operation of [taking(), page]) expect(semanticsOf({ operation })).toBe(logSemantics.jobRulesOf040);
   });
 });

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Condition, Operation, Outcome } from "../../../../src/store/shared/command.ts";
 import { decodeCommand, encodeCommand } from "../../../../src/store/commands/command-codec.ts";
-import { semanticsOf } from "../../../../src/store/commands/operation-table.ts";
 import { decodeOutcome, encodeOutcome } from "../../../../src/store/commands/outcome-codec.ts";
 import type { MoveRecord } from "../../../../src/store/settings/records.ts";
 import { SEMANTICS } from "../../../../src/store/shared/semantics.ts";
@@ -212,11 +211,11 @@ it.each([
   '["pu","kb/",[["kb/1","kb/2"]]]',
   '["qu",1000000]',
   '["qu",null]',
-])("[L10] %s needs semantics 5", (operation) => {
+])("[W1] %s keeps its encoding", (operation) => {
   const text = `["id",9,0,0,${operation}]`;
   const command = decodeCommand(text);
   if ("type" in command) throw new Error(command.reason);
-  expect([semanticsOf(command), encodeCommand(command)]).toEqual([5, text]);
+  expect(encodeCommand(command)).toBe(text);
 });
 
 it.each([

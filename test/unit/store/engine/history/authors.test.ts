@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../../../src/store/commands/command-codec.ts";
 import type { Operation } from "../../../../../src/store/shared/command.ts";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { decodeChanges } from "../../../../../src/store/engine/history/changes.ts";
 import { startOf } from "../../../../../src/store/engine/history/events.ts";
 import { decodeClientReply, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
@@ -49,12 +48,12 @@ it("[O6] a change without an author is stored as before", () => {
 });
 
 it.each(['null,0,"ann"', 'null,1,"ann"', '["la",3],0,"ann"'])(
-  "[L10] a command that ends in %s needs semantics 5",
+  "[W1] a command that ends in %s keeps its encoding",
   (rest) => {
     const text = `["id",9,0,0,["d","ka",-1],${rest}]`;
     const command = decodeCommand(text);
     if ("type" in command) throw new Error(command.reason);
-    expect([semanticsOf(command), encodeCommand(command)]).toEqual([5, text]);
+    expect(encodeCommand(command)).toBe(text);
   },
 );
 

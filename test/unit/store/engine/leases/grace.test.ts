@@ -1,7 +1,6 @@
 /** The store applies one grace for each renewal by the owner, whoever proposes it and however often. */
 import { expect, it } from "vitest";
 import type { Operation } from "../../../../../src/store/shared/command.ts";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { decodeRows, encodeRow } from "../../../../../src/store/snapshot/snapshot-rows.ts";
 import { Store } from "../../../../../src/store/store.ts";
 import { leaseId } from "../../../../../src/support/brand.ts";
@@ -18,9 +17,8 @@ function graced(): Driver {
   return driver;
 }
 
-it("[E4] [L10] a grace renews the lease, and needs semantics 3", () => {
+it("[E4] a grace renews the lease", () => {
   expect(graced().store.lease(lease)).toMatchObject({ renewal: 2, renewedAt: startTime + 5_000, graced: true });
-  expect(semanticsOf({ operation: grace(1) })).toBe(3);
 });
 
 it.each([1, 2])("[E4] a second grace that names slot %i is void, also after a restart", (renewal) => {

@@ -1,7 +1,5 @@
 /** Key leases in large numbers, and in snapshots and backups. `test/sim/property/key-ttl.test.ts` has their model. */
 import { expect, test, vi } from "vitest";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
-import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { instant, leaseId } from "../../../../../src/support/brand.ts";
 import { utf8 } from "../../../../../src/support/bytes.ts";
 import {
@@ -17,7 +15,7 @@ import {
   txn,
 } from "../../../../support/store/driver.ts";
 import { deleteStep, exists, rangeFrom, transaction } from "../../../../support/store/transactions.ts";
-import { backUp, commandsOf, newStore, restore, restoring } from "../../restore/driver.ts";
+import { backUp, newStore, restore } from "../../restore/driver.ts";
 
 const leaseOf = ({ store }: Driver, name: string) => store.get(key(name))?.lease ?? leaseId("none");
 const create = (name: string) => put(name, "new", { condition: { type: "absent" } });
@@ -80,7 +78,6 @@ test("[E15] [L9] a key that has kept its ttl still has it after a restart", () =
     condition: { type: "always" },
     keepsLease: true,
   } as const;
-  expect(semanticsOf({ operation: keeping })).toBe(logSemantics.rulesOf060);
   expect(driver.one(keeping)).toMatchObject({ version: 2 });
   driver.reopen();
   expect([leaseOf(driver, "a"), driver.store.keyExpiry(lease)]).toEqual([lease, driver.now + 100]);
@@ -131,16 +128,6 @@ test("[E20] [L10] an instant of expiry needs the new semantics, and survives a r
   const [source, target] = [newStore(), newStore()];
   const expires = source.now + 9_123;
   const write = { ...put("a", ""), ...keyExpires(expires) };
-  const step = {
-    type: "put",
-    key: key("a"),
-    value: null,
-    lease: null,
-    previous: false,
-    ...keyExpires(expires),
-  } as const;
-  const needed = [write, txn(transaction([], [], [step]))].map((operation) => semanticsOf({ operation }));
-  expect(needed).toEqual([logSemantics.rulesOf0150, logSemantics.rulesOf0150]);
 
   source.one(write);
   target.now += 5000;
@@ -157,7 +144,4 @@ test("[E19] a restore gives a key no new time", () => {
   restore(target, backup);
   expect(["brief", "long"].map((name) => target.one(create(name)).type)).toEqual(["put", "condition-failed"]);
   expect(target.store.firstKeyExpiry).toBe(source.now + 9000);
-  expect(commandsOf(backup).map((one) => semanticsOf({ operation: restoring(one) }))).toContain(
-    logSemantics.rulesOf050,
-  );
 });

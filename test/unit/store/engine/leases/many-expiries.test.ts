@@ -1,7 +1,6 @@
 /** The command that ends many key leases, and what keeps the end of many other leases from searching again and again. */
 import { describe, expect, it } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../../../src/store/commands/command-codec.ts";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { storeFormatOf } from "../../../../../src/store/engine/meta/applied-semantics.ts";
 import type { Operation } from "../../../../../src/store/shared/command.ts";
 import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
@@ -105,10 +104,10 @@ describe("[E21] expire-keys", () => {
     expect(keysIn(driver)).toEqual([key("a")]);
   });
 
-  it("[L10] [L15] needs the semantics of 0.16.0, whose store 0.15.0 refuses", () => {
+  it("[L15] has the semantics of 0.16.0, whose store 0.15.0 refuses", () => {
     const driver = Object.assign(new Driver(), { semantics: logSemantics.rulesOf0150 });
     driver.one(put("a", "", { ttl: 100 }));
-    expect([semanticsOf({ operation: oldest }), storeFormatOf(driver.sql)]).toEqual([logSemantics.rulesOf0160, 12]);
+    expect(storeFormatOf(driver.sql)).toBe(12);
     driver.one(oldest);
     expect(() => readableFormat(driver.sql, { name: "store", format: 12 })).toThrow(/format 13, written by Synod 0/);
   });

@@ -1,11 +1,11 @@
 /** Tests retrying and deleting all jobs of a state, and the encoding of the commands of queues. */
 import { describe, expect, test } from "vitest";
-import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { jobCommandCodec } from "../../../../../src/store/jobs/commands.ts";
 import { dataKey, settingsKey, stateKey, uniqueKey } from "../../../../../src/store/jobs/storage/keys.ts";
 import { limits } from "../../../../../src/support/limits.ts";
 import { loadFrom } from "../../../../support/store/driver.ts";
 import { Flows, queue as stepQueue } from "../../../../support/store/workflow-driver.ts";
-import { done, failed, Jobs, newJob, released } from "../../../../support/store/job-driver.ts";
+import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
 
 /** A command has room for a few jobs. */
 const slow = () => new Jobs({ limits: { jobCommandKeys: 15 } });
@@ -238,11 +238,5 @@ describe("the commands of queues", () => {
     ["t", 1],
   ])("are not decoded from %j %j %j", (...parts) => {
     expect(jobCommandCodec.read(["u", ...parts]).type).toBe("malformed");
-  });
-
-  test("[L10] need semantics 4, and so does a job that replaces", () => {
-    const adding = (job: object) => semanticsOfJobCommand({ type: "add", queue: "q", jobs: [newJob(), newJob(job)] });
-    const tend = semanticsOfJobCommand({ type: "queue", command: { type: "tend" } });
-    expect([adding({ key: "k" }), adding({ key: "k", replaces: true }), tend]).toEqual([2, 4, 4]);
   });
 });

@@ -1,7 +1,7 @@
 /** What a job keeps of its attempts, and what a queue counts. */
 import { describe, expect, it } from "vitest";
 import { createTables, markIncomplete, prepareTables, setTablesAside } from "../../../../../src/store/engine/schema.ts";
-import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { jobCommandCodec } from "../../../../../src/store/jobs/commands.ts";
 import { withoutStacks } from "../../../../../src/store/jobs/queues/job-commands.ts";
 import { recentCounts } from "../../../../../src/store/jobs/queues/throughput.ts";
 import { jobText, queueText, readJob } from "../../../../../src/store/jobs/storage/record.ts";
@@ -54,14 +54,13 @@ describe("the attempts at a job", () => {
     expect(jobText(jobs.job(job))).not.toContain("uncounted");
   });
 
-  it("[J94] [L10] need semantics 9 for a release that is marked as unstarted", () => {
+  it("[J94] encode a release that is marked as unstarted", () => {
     const update = { type: "released", isUnstarted: true } as const;
     const command = {
       type: "report",
       reports: [{ queue: "q", job: new Jobs().add({})[0] ?? "", token: 1, update }],
     } as const;
     expect(jobCommandCodec.read(jobCommandCodec.pack(command))).toEqual(command);
-    expect(semanticsOfJobCommand(command)).toBe(logSemantics.rulesOf060);
   });
 
   it("[J60] keep them after a lost lease and a timeout", () => {
@@ -90,13 +89,12 @@ describe("the attempts at a job", () => {
     expect(keysIn(jobs, "job-data")).toBe(1);
   });
 
-  it("[L10] a stack needs semantics 7, and the report has a form without it", () => {
+  it("a report has a form with its stack, and one without", () => {
     const reports = [{ queue: "q", job: new Jobs().add({})[0] ?? "", token: 3, update: thrown("at send") }];
     const report = { type: "report", reports } as const;
     const claim = { type: "claim", queue: "q", max: 1, worker: null, leaseGroup: null } as const;
     const older = withoutStacks(report) ?? report;
     const commands = [report, { type: "exchange", report, claim } as const, older];
-    expect(commands.map(semanticsOfJobCommand)).toEqual([7, 7, logSemantics.jobsAndAtomic]);
     expect(commands.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(commands);
     expect(jobCommandCodec.pack(older)).toEqual(["r", [["q", reports[0]?.job, 3, "f", "no", 1, 0]]]);
   });

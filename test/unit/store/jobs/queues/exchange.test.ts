@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { Outcome } from "../../../../../src/store/shared/command.ts";
 import { decodeOutcome, encodeOutcome } from "../../../../../src/store/commands/outcome-codec.ts";
-import { jobCommandCodec, jobResultCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { jobCommandCodec, jobResultCodec } from "../../../../../src/store/jobs/commands.ts";
 import { leftLastAttempt } from "../../../../../src/store/jobs/queues/exchange.ts";
 import { leaseOfClaim } from "../../../../../src/store/jobs/storage/keys.ts";
 import { revision } from "../../../../../src/support/brand.ts";
@@ -130,14 +130,13 @@ describe("[W1] the encoding", () => {
   const withAdds = (...adds: readonly unknown[]) => [...packedReport, null, adds];
   const packedAdd = (queue: string, count = 1) => jobCommandCodec.pack(add(queue, ...Array<NewParts>(count).fill({})));
 
-  test("of a report needs semantics 4 only with follow-up jobs", () => {
+  test("of a report survives with writes, follow-up jobs or a claim", () => {
     const commands = [
       { ...report, writes },
       { ...report, adds: [add("a", {})] },
       { type: "exchange", report, claim } as const,
       { type: "exchange", report: null, claim, isHeld: true } as const,
     ];
-    expect(commands.map(semanticsOfJobCommand)).toEqual([2, 4, 4, 4]);
     expect(commands.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(commands);
     expect(jobCommandCodec.read(withAdds(packedAdd("a", 999), packedAdd("b"))).type).toBe("report");
   });

@@ -1,6 +1,6 @@
 /** Tests running a delayed job now. */
 import { expect, test } from "vitest";
-import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { jobCommandCodec } from "../../../../../src/store/jobs/commands.ts";
 import { jobOfId } from "../../../../../src/store/jobs/storage/keys.ts";
 import { jobText } from "../../../../../src/store/jobs/storage/record.ts";
 import { done, failed, Jobs, released } from "../../../../support/store/job-driver.ts";
@@ -88,10 +88,10 @@ test("[J92] a job counts as missing while its deletion is in progress", () => {
   expect(jobs.change("promote", all.at(-1) ?? "")).toBeNull();
 });
 
-test("[L10] a promotion needs semantics 8, and earlier records keep the form of semantics 7", () => {
+test("[L3] a promotion survives its encoding, and earlier records keep the form of semantics 7", () => {
   const schedules = new Schedules().upgrade(7);
   const { job } = replaced(schedules, target.name);
   expect(jobText(schedules.job(job))).not.toContain("isReplacement");
   const command = { type: "promote", queue: target.name, job } as const;
-  expect([semanticsOfJobCommand(command), jobCommandCodec.read(jobCommandCodec.pack(command))]).toEqual([8, command]);
+  expect(jobCommandCodec.read(jobCommandCodec.pack(command))).toEqual(command);
 });

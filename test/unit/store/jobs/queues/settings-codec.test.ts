@@ -1,6 +1,7 @@
 /** Tests that each setting of a queue has a version, so that no replica gets one that it cannot decode. */
 import { expect, test } from "vitest";
-import { jobResultCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
+import { jobResultCodec } from "../../../../../src/store/jobs/commands.ts";
 import { defaultSettings, type Backoff, type QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import {
   queueSettings,
@@ -41,7 +42,8 @@ test.each([
   [{ rate: null, paused: true }, 4],
   [{ paused: true, ordered: true }, 7],
 ])("[L10] the change %j needs semantics %i", (changes, semantics) => {
-  expect(semanticsOfJobCommand({ type: "queue", command: { type: "update", queue: "q", changes } })).toBe(semantics);
+  const command = { type: "queue", command: { type: "update", queue: "q", changes } } as const;
+  expect(semanticsOf({ operation: { type: "jobs", command } })).toBe(semantics);
 });
 
 test("[L3] the settings are in an outcome in the form of semantics 4", () => {

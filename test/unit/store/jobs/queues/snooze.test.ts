@@ -1,6 +1,6 @@
 /** Tests jobs that wait without using an attempt. */
 import { expect, test } from "vitest";
-import { jobCommandCodec, semanticsOfJobCommand } from "../../../../../src/store/jobs/commands.ts";
+import { jobCommandCodec } from "../../../../../src/store/jobs/commands.ts";
 import { jobText, type QueueSettings } from "../../../../../src/store/jobs/storage/record.ts";
 import { failed, Jobs } from "../../../../support/store/job-driver.ts";
 import { Flows, queue } from "../../../../support/store/workflow-driver.ts";
@@ -76,7 +76,7 @@ test.each([
   expect([flows.run(run)?.state, flows.state.waiting]).toEqual([state, 0]);
 });
 
-test("[L10] [J85] a snooze needs semantics 8", () => {
+test("[J85] a snooze survives its encoding", () => {
   const names = new Jobs().add({}, {});
   const reports = names.map((job, at) => ({
     queue,
@@ -87,6 +87,5 @@ test("[L10] [J85] a snooze needs semantics 8", () => {
   const report = { type: "report", reports } as const;
   const claim = { type: "claim", queue, max: 1, worker: null, leaseGroup: null } as const;
   const forms = [{ type: "exchange", report, claim } as const, report];
-  expect(forms.map(semanticsOfJobCommand)).toEqual([8, 8]);
   expect(forms.map((one) => jobCommandCodec.read(jobCommandCodec.pack(one)))).toEqual(forms);
 });

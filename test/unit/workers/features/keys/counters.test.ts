@@ -2,8 +2,6 @@
 // oxlint-disable unicorn/no-thenable -- `then` is a list, not a function
 import { describe, expect, it } from "vitest";
 import { decodeOutcome, encodeOutcome } from "../../../../../src/store/commands/outcome-codec.ts";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
-import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { revision } from "../../../../../src/support/brand.ts";
 import { growthOf } from "../../../../../src/replica/writes/growth.ts";
 import { withoutResponses } from "../../../../../src/wire/message-size.ts";
@@ -106,10 +104,9 @@ describe("[V6] an add", () => {
     expect(await add(root, {})).toMatchObject({ problem: { code: "prefix-moved" } });
   });
 
-  it("[L10] [O3] needs semantics 7, and counts as data for the quota", () => {
+  it("[O3] counts as data for the quota", () => {
     const step = { type: "add", key: key("n"), by: 1, min: null, max: null, lease: "keep" } as const;
     const operation = txn(transaction([], [], [nest(transaction([], [step]))]));
-    expect(semanticsOf({ operation })).toBe(logSemantics.jobRulesOf040);
     expect(growthOf(new Driver().store, { operation }, 1)).toBe("data");
   });
 

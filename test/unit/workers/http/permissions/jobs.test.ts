@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import type { Rule } from "../../../../../src/tokens/rules.ts";
 import { dueSchedules } from "../../../../../src/planning/plan.ts";
 import { decodeCommand, encodeCommand } from "../../../../../src/store/commands/command-codec.ts";
-import { semanticsOf } from "../../../../../src/store/commands/operation-table.ts";
 import { decodeCursor } from "../../../../../workers/http/routing/cursors.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";
 
@@ -158,11 +157,11 @@ describe("a workflow that is replaced", () => {
     '["w","s","flow","1",null,"",0,["a","b-*"]]',
     '["w","s","flow","1",null,"",0,5,[]]',
     '["s","s","daily","@daily","UTC","latest","allow",0,["run","flow","1","",0,0,["a"]]]',
-  ])("[L10] %s needs semantics 5", (command) => {
+  ])("[W1] %s keeps its encoding", (command) => {
     const text = `["id",9,0,0,["j",${command}]]`;
     const read = decodeCommand(text);
     if ("type" in read) throw new Error(read.reason);
-    expect([semanticsOf(read), encodeCommand(read)]).toEqual([5, text]);
+    expect(encodeCommand(read)).toBe(text);
     expect(decodeCommand(text.replace(/\[("a"[^\]]*)?\]/, '["*"]'))).toMatchObject({ type: "malformed" });
   });
 });

@@ -1,28 +1,22 @@
 /** L10: what a gateway sends to a replica of another version, while a deployment is upgraded. */
 import { expect, it } from "vitest";
 import type { ClientReply, ClientRequest, WriteRequest } from "../../../../../src/replica/messages.ts";
-import { logSemantics, SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
+import { oldestPeerSemantics, SEMANTICS } from "../../../../../src/store/shared/semantics.ts";
 import { logTime, requestId, revision } from "../../../../../src/support/brand.ts";
-import { limits } from "../../../../../src/support/limits.ts";
 import { decodeClientRequest, encodeClientBody, encodeClientReply } from "../../../../../src/wire/client-codec.ts";
 import { anyRead } from "../../../../../workers/replica-client/renewing.ts";
 import { askOneReplica } from "../../../../../workers/replica-client/stages.ts";
 import { contextWith } from "../../../../support/gateway/context.ts";
 import { put, together } from "../../../../support/store/driver.ts";
+import { newestOperation } from "../../../../support/store/newest-operation.ts";
 
-/** Its operation needs semantics 2. */
 const write: WriteRequest = {
   type: "write",
   id: requestId("key/k"),
   deadline: logTime(1_800_000_000_000),
   operation: together([put("a", "1"), put("b", "1")]),
 };
-const newerRead: ClientRequest = {
-  type: "read",
-  consistency: { type: "linearizable" },
-  query: { type: "claimable", queue: "q" },
-};
-const largeWrite = { ...write, operation: put("a", "x".repeat(limits.requests.smallValueBytes + 1)) };
+const newerWrite = { ...write, operation: newestOperation };
 const answer: ClientReply = { type: "result", result: { type: "entry", entry: null }, revision: revision(1), ageMs: 0 };
 const refusal = { type: "failed", failure: "unknown-semantics", outcome: "not-applied" };
 
@@ -52,28 +46,24 @@ it("[L10] a new gateway sends a request of the last release without asking for t
   expect(state.received).toEqual(["write"]);
 });
 
-it.each([
-  { name: "a write", request: write, semantics: logSemantics.original },
-  { name: "a query", request: newerRead, semantics: logSemantics.original },
-  { name: "[L16] a large value", request: largeWrite, semantics: logSemantics.administration },
-])("[L10] $name does not go to a replica that has reported older semantics", async ({ request, semantics }) => {
-  const { state, ask } = await knownReplicaWith(semantics);
-  const detail = expect.stringContaining(`wnam reports ${semantics}`) as unknown;
-  expect(await ask(request)).toEqual({ ...refusal, detail });
+it("[L10] a write does not go to a replica that has reported older semantics", async () => {
+  const { state, ask } = await knownReplicaWith(oldestPeerSemantics);
+  const detail = expect.stringContaining(`wnam reports ${oldestPeerSemantics}`) as unknown;
+  expect(await ask(newerWrite)).toEqual({ ...refusal, detail });
   expect(state.received).toEqual(["question for the version"]);
 });
 
 it("[L10] each request of a refused batch gets the refusal", async () => {
-  const { ask } = await knownReplicaWith(logSemantics.original);
-  expect(await ask({ type: "batch", requests: [write, write] })).toMatchObject({ replies: [refusal, refusal] });
+  const { ask } = await knownReplicaWith(oldestPeerSemantics);
+  expect(await ask({ type: "batch", requests: [write, newerWrite] })).toMatchObject({ replies: [refusal, refusal] });
 });
 
 it("[L10] a gateway notices that a replica was upgraded, and takes its silence for no refusal", async () => {
-  const { state, ask } = await knownReplicaWith(logSemantics.original);
+  const { state, ask } = await knownReplicaWith(oldestPeerSemantics);
   state.isDown = true;
-  expect(await ask(write)).toBeNull();
+  expect(await ask(newerWrite)).toBeNull();
   Object.assign(state, { isDown: false, semantics: SEMANTICS });
-  await ask(write);
+  await ask(newerWrite);
   expect(state.received).toEqual(["question for the version", "write"]);
 });
 
