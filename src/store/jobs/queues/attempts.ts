@@ -328,15 +328,6 @@ export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "
   return { type: "changed", state: record.state === "waiting" ? abort(work, queue, job, record).state : record.state };
 }
 
-function cancelBefore7(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
-  const giveUpAt = work.hasJobRows ? work.now + queue.settings.leaseMs : 0;
-  const deadline = record.deadline === 0 ? giveUpAt : Math.min(record.deadline, giveUpAt);
-  if (record.cancelling && deadline === record.deadline) return;
-  const lease = leaseOfClaim(queue.name, revision(record.token));
-  work.write(queue, job, record, { ...record, cancelling: true, deadline }, lease);
-  if (deadline > 0) tendBy(work, queue, deadline);
-}
-
 /** Cancels a waiting, running or dead job at once. @returns its new record. */
 export function abort(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord {
   const after: JobRecord = { ...record, state: "cancelled", endedAt: work.now, cancelling: false };
@@ -392,3 +383,13 @@ export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: 
 }
 
 export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);
+
+/** The rule of stored logs: how semantics below 7 cancel a running job. */
+function cancelBefore7(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
+  const giveUpAt = work.hasJobRows ? work.now + queue.settings.leaseMs : 0;
+  const deadline = record.deadline === 0 ? giveUpAt : Math.min(record.deadline, giveUpAt);
+  if (record.cancelling && deadline === record.deadline) return;
+  const lease = leaseOfClaim(queue.name, revision(record.token));
+  work.write(queue, job, record, { ...record, cancelling: true, deadline }, lease);
+  if (deadline > 0) tendBy(work, queue, deadline);
+}
