@@ -270,16 +270,3 @@ it("[E22] a dead holder's lock ends before the leases that fell due just earlier
   await night.passTo(night.now + 5_000);
   expect(JSON.stringify(night.ends()[0]), "[E22] the first command").toContain("lock/dead");
 });
-
-it("[L10] [E22] while a region runs the last release, keys end with commands that it knows, each once", async () => {
-  const deployment = new Deployment("distant");
-  deployment.cluster.replica("weur").wireVersion.previous = true;
-  const night = new Night(deployment);
-  const midnight = night.now + 20_000;
-  await night.putKeys("s/", 2_500, midnight);
-  await night.passTo(midnight);
-  for (const list of three.map((region) => night.start(region, listed("s/")))) expect(await list()).toEqual([]);
-  const ends = night.ends();
-  expect(new Set(ends.map(({ type }) => type)), "[L10] the commands").toEqual(new Set(["expire"]));
-  expect(ends).toHaveLength(2_500);
-});

@@ -6,7 +6,6 @@
 import { operationCodec } from "../../store/commands/operation-table.ts";
 import type { Lease } from "../../store/engine/leases/lease.ts";
 import type { Command, Operation } from "../../store/shared/command.ts";
-import { logSemantics } from "../../store/shared/semantics.ts";
 import type { Store } from "../../store/store.ts";
 import { logTime, requestId } from "../../support/brand.ts";
 import { Hash } from "../../support/hash.ts";
@@ -27,20 +26,16 @@ export function dueCommand(store: Store, now: number, operation: Operation, subj
   }
 }
 
-/** L10: a log with semantics below 12 takes no `expire-keys`. It keeps them while a region is silent (L4). */
-const canEndMany = (store: Store): boolean => store.provenSemantics >= logSemantics.rulesOf0160;
-
 /** The commands that end these expired key leases, of which there are at most `fewExpiredKeys`. */
 export function endsOfKeys(store: Store, now: number, leases: readonly Lease[]): readonly Command[] {
-  if (leases.length > limits.store.singleExpiries && canEndMany(store))
+  if (leases.length > limits.store.singleExpiries)
     return [dueCommand(store, now, { type: "expire-keys", leases: leases.map(({ id }) => id) })];
   return leases.map(({ id, renewal }) => dueCommand(store, now, { type: "expire", lease: id, renewal }));
 }
 
 /** The commands that end the next batch of the key leases that have expired at a log time. */
 export function endsOfOldestKeys(store: Store, at: number): readonly Command[] {
-  const { singleExpiries, expiriesPerBatch } = limits.store;
-  if (!canEndMany(store)) return endsOfKeys(store, at, store.expiredKeyLeases(at, expiriesPerBatch));
+  const { singleExpiries } = limits.store;
   const oldest = store.expiredKeyLeases(at, singleExpiries + 1);
   if (oldest.length <= singleExpiries) return endsOfKeys(store, at, oldest);
   return [dueCommand(store, at, { type: "expire-keys", leases: [] }, oldest[0]?.id)];

@@ -103,16 +103,6 @@ const twins: readonly Omit<Twin, "area">[] = [
     expected: /\[L9\] the keys that stay|digest/,
   },
   {
-    name: "ends-many-keys-during-an-upgrade",
-    rule: "L10",
-    wrong: "The log gets a command that stops a replica of the last release.",
-    file: "src/replica/timers/due-commands.ts",
-    find: "store.provenSemantics >= logSemantics.rulesOf0160",
-    replace: "store.knows >= logSemantics.rulesOf0160",
-    check: "test/sim/midnight.slow.test.ts",
-    expected: /\[L10\] the commands/,
-  },
-  {
     name: "ends-a-dead-lock-after-all-older-leases",
     rule: "E22",
     wrong: "A dead holder's lock waits until thousands of other leases have ended.",
