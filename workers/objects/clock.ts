@@ -1,9 +1,10 @@
 /**
- * The clock of a region as a Durable Object: answers with its time stamps. It never writes, so its answers never wait
- * for storage. On Cloudflare the clock stands still between I/O operations, so NTP's receive time (t2) and transmit
- * time (t3) are equal there.
+ * A gateway's clock may be wrong, so clients compare the clocks of several regions. This Durable Object is the clock of
+ * one region, and answers with its timestamps. It never writes, so its answers never wait for storage.
  *
- * A region's clock sets no timer. If the runtime stopped running it, the time would stand still with it (SPEC W6).
+ * On Cloudflare the clock stands still between I/O operations, so NTP's receive time (t2) and transmit time (t3) are
+ * equal there. The clock also never passes a timer that has not run. So a region's clock sets no timer: if the runtime
+ * failed to run it, the time would stand still (SPEC W6).
  */
 import { DurableObject } from "cloudflare:workers";
 import { limits } from "../../src/support/limits.ts";
@@ -31,7 +32,10 @@ export class Clock extends DurableObject<Bindings> {
     return JSON.stringify({ region, dataCentre: this.#location, t2, t3: Date.now() });
   }
 
-  /** Waits for an object that doubts its own timers. Only the objects named `waiter/REGION` get this call. */
+  /**
+   * This class has a second use. An object whose own timers may have stopped calls this method as a timer
+   * (`shared/timer-watchdog.ts`). It calls separate objects, named `waiter/REGION`, and never a region's clock.
+   */
   async wait(ms: number): Promise<void> {
     await scheduler.wait(ms);
   }

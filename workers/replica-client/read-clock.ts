@@ -1,4 +1,8 @@
-/** One exchange of NTP's four timestamps with the clock of a region, which is a Durable Object (`objects/clock.ts`). */
+/**
+ * Reads the clock of a region, which is a Durable Object (`objects/clock.ts`). The call takes time, so one timestamp
+ * would not say how far two clocks differ. As in NTP, there are four: the call leaves (t1) and arrives (t2), and the
+ * answer leaves (t3) and arrives (t4).
+ */
 import * as v from "valibot";
 import type { RequestContext } from "../context.ts";
 import { askObject } from "./objects.ts";

@@ -1,4 +1,8 @@
-/** Reads the store at the requested consistency. */
+/**
+ * How features read the store. A replica's reply can be a result of any type, or a reason why there is none. `read`
+ * sends the query through the stages (`stages.ts`), and returns the result with the type that the caller expects. Every
+ * other reply becomes a `Problem`.
+ */
 import { assert } from "../../src/support/assert.ts";
 import type { Revision } from "../../src/support/brand.ts";
 import type { ClientReply, Consistency, Query as StoreQuery, QueryResult } from "../../src/replica/messages.ts";
@@ -18,9 +22,15 @@ export interface Read<Type extends QueryResult["type"]> {
 }
 
 interface ReadOptions {
-  /** `old` returns the keys that a move has left behind (SPEC O11). By default, a read of them is refused. */
+  /**
+   * After keys have moved to another namespace, a read of them is refused. `old` returns the copies that the move has
+   * left behind instead (SPEC O11).
+   */
   readonly movedKeys?: "old";
-  /** In a quiet namespace, the second replica gets its copy of the read after at most this time. */
+  /**
+   * If the namespace has been idle, the first replica may be slow to start. A second one is asked after at most this
+   * time.
+   */
   readonly firstCopyMs?: number | undefined;
 }
 
@@ -35,6 +45,8 @@ export async function read<Type extends QueryResult["type"]>(
   const request = { type: "read", consistency, query } as const;
   const { region, reply } = await askReplicas(context, request, Infinity, firstCopyMs).catch(withoutDoubt);
   assert(reply.type === "result", "a read is answered with a result");
+
+  // Results about services can hold details that this API token may not see.
   const result = withoutSecrets(context, reply.result);
   if (movedKeys === "old") {
     const { movedTo: _, ...old } = reply;
@@ -61,12 +73,18 @@ export async function readIfPossible<Type extends QueryResult["type"]>(
   }
 }
 
-/** Reports a failed read as `not-applied`, because a read has no effect even if it was sent with POST. */
+/**
+ * After a failed call, the error may say that the outcome is unknown. A read has no effect, even if it came as a POST,
+ * so its outcome is always `not-applied`.
+ */
 function withoutDoubt(error: unknown): never {
   throw error instanceof Problem ? withOutcome(error, outcomeOf(false)) : error;
 }
 
-/** @throws {Problem} if the requested revision is compacted or in the future, the result too large, or its keys moved. */
+/**
+ * Converts the reply of the replica in `region` to a `Read`.
+ * @throws {Problem} if the requested revision is compacted or in the future, the result too large, or its keys moved.
+ */
 export function found<Type extends QueryResult["type"]>(
   region: string,
   { result, revision, ageMs, movedTo }: Extract<ClientReply, { type: "result" }>,
@@ -102,10 +120,11 @@ export const readRevision = async (context: RequestContext, consistency: Consist
   read(context, consistency, { type: "last-changes", ranges: [] }, "last-changes");
 
 /**
- * Makes a majority of replicas apply what was written, and so set their alarms. The leader answers before the other
- * replicas have the write. If it failed just then, no replica of an idle namespace would know of a new timer until the
- * next request. Never throws, because the write was applied (SPEC U1). Ends when a majority has answered, or no further
- * replica will.
+ * For a write that starts a timer. The leader answers before the other replicas have the write. If it failed just then,
+ * no replica of an idle namespace would know of the timer until the next request.
+ *
+ * So this sends a linearizable read to each replica, which makes it apply the write and set its alarm. It ends when a
+ * majority has answered, or no further replica will. It never throws, because the write was applied (SPEC U1).
  */
 export async function awaitMajorityApplied(context: RequestContext): Promise<void> {
   const replicas = replicasOf(context);

@@ -1,7 +1,10 @@
 /**
- * Operations on services for all APIs: looking up instances, and registering, renewing and removing them,
- * singly or many in one message to a replica. Each API converts its requests to registrations, and the results to its
- * own answers. Every change gets its own outcome (SPEC U1).
+ * The operations on services that Synod's own API and Consul's share: looking up, registering, renewing and removing
+ * instances. Each API converts its requests to these calls, and the results to its own responses.
+ *
+ * A lookup is one read. A change is harder, because the store knows only keys and leases. So the gateway reads the
+ * instance's keys, and computes a command that applies only if they are unchanged. `applyTasks` does that for many
+ * instances at once, and each gets its own outcome (SPEC U1).
  */
 import { assert } from "../../../src/support/assert.ts";
 import { limits } from "../../../src/support/limits.ts";
@@ -36,6 +39,7 @@ export const lookUp = async (
   lookup: Lookup,
 ): Promise<Read<"instances">> => read(context, consistency, { type: "instances", lookup }, "instances");
 
+/** One change of one instance that a client has asked for. */
 export type Task =
   | { readonly type: "register"; readonly registration: Registration }
   | ({ readonly type: "renew" } & Owned)

@@ -1,4 +1,10 @@
-/** Detects stale service lookups. Without a majority, one replica keeps answering local lookups from old data. */
+/**
+ * A replica that cannot reach a majority still answers `local` lookups, because old addresses are better than none. The
+ * client should know that they may be outdated.
+ *
+ * Each read states its age in `synod-age`: the time since the replica last knew that it was current. Above a limit, the
+ * route marks the response as stale, and asks the replica to catch up.
+ */
 import { limits } from "../../../src/support/limits.ts";
 import type { Consistency } from "../../../src/replica/messages.ts";
 import { Problem } from "../../http/responses/problems.ts";
@@ -7,21 +13,27 @@ import { memoryPart, type RequestContext } from "../../context.ts";
 import { ByNamespace } from "../../isolate/memory.ts";
 
 /** Whether a lookup's result is stale. Only a `local` read can be. An unknown age counts as stale. */
-export const isStale = (consistency: Consistency, { headers }: Pick<Read<"services">, "headers">): boolean =>
-  consistency.type === "local" && !(Number(headers["synod-age"] ?? "unknown") <= limits.services.lookupStaleMs);
+export function isStale(consistency: Consistency, { headers }: Pick<Read<"services">, "headers">): boolean {
+  if (consistency.type !== "local") return false;
+  const ageMs = Number(headers["synod-age"] ?? "unknown");
+  return Number.isNaN(ageMs) || ageMs > limits.services.lookupStaleMs;
+}
 
-/** Turns `too-stale` from a write's internal read into its cause, `no-quorum`. The client asked for no maximum age. */
+/**
+ * A write may first read with a maximum age, which fails with `too-stale` in an outage. The client has asked for no
+ * such age, so it gets the cause instead: `no-quorum`.
+ */
 export const asFailureOfWrite = (error: unknown): unknown =>
   error instanceof Problem && error.code === "too-stale"
     ? new Problem("no-quorum", error.message, error.options)
     : error;
 
-/** Until when the lookups of a namespace start no further confirmation. */
+/** For each namespace, the earliest time at which `confirmSoon` sends another read. */
 const confirmingOf = memoryPart(() => new ByNamespace<number>());
 
 /**
- * Asks the nearest replica, in the background, to confirm that its state is current. A replica that was idle does not
- * know the age of its state, so its next answer would be marked as stale, too.
+ * A replica that was idle does not know the age of its state, so all its answers would be marked as stale. This sends a
+ * small read with a maximum age in the background, which makes the replica check its state with a majority.
  */
 export function confirmSoon(context: RequestContext): void {
   const confirming = confirmingOf(context);

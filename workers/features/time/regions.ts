@@ -29,6 +29,7 @@ async function bestReading(context: RequestContext, region: LocationHint, count:
     if (reading === null) break;
     readings += 1;
 
+    // The range in which the difference of the two clocks must lie. A shorter round trip gives a narrower one.
     const offset = causalityInterval(reading, { own: tickMs, theirs: tickMs });
     if (best === null || halfWidth(offset) < halfWidth(best.offset)) best = { reading, offset };
   }

@@ -1,7 +1,9 @@
 /**
- * The blocking read of the gateway. A request that waits for a state reads that state, calls `readUntil` with the
- * state's revision, and reads the state again if its keys have changed. Streams, which must deliver every event, call
- * `readEvents` instead.
+ * Some requests wait until the store changes, such as a lookup with `index`. Reading again and again would be slow and
+ * costly. So such a request reads once, and calls `readUntil` with the revision of that read. `readUntil` watches the
+ * keys from there on, and says whether the caller must read again.
+ *
+ * A stream must deliver every event, and so calls `readEvents` instead.
  */
 import { startOf, type StoreEvent } from "../../../src/store/engine/history/events.ts";
 import type { KeyRange } from "../../../src/store/shared/transaction.ts";
@@ -50,6 +52,7 @@ export async function readUntil(
   const { isWanted, rules, maxReads = Infinity } = wait;
   // A replica returns the first event whatever its size. Without `isWanted`, no further event is needed.
   const maxBytes = isWanted === undefined ? 1 : limits.watches.watchBytes;
+  // With a signal, the watch is abandoned once the client has left.
   const watching = wait.signal === undefined ? context : watchedUntil(context, wait.signal);
   let from = startOf(since + 1);
   try {
@@ -57,9 +60,12 @@ export async function readUntil(
       const waitMs = Math.min(Math.max(0, Math.ceil(wait.until - context.now())), limits.watches.watchWaitMs);
       const reading = readEvents(watching, filter, from, waitMs, maxBytes);
       const page = await (rules === undefined ? reading : unlessRulesChange(watching, rules, reading));
+      // The token's rules have changed, so the caller may now see other keys.
       if (page === null) return { isChanged: true, revision: revision(since) };
+
       const event = isWanted === undefined ? page.events[0] : page.events.find(isWanted);
       if (event !== undefined) return { isChanged: true, revision: event.entry.modRevision };
+
       from = page.next;
       if (reads >= maxReads || isWaitOver(context, wait))
         return { isChanged: false, revision: revision(from.revision - 1) };

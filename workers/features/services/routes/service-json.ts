@@ -1,4 +1,10 @@
-/** Encodes instances and checks for responses. Durations are in seconds, and empty fields are left out. Pure. */
+/**
+ * The JSON of instances and health checks in responses. The stored form differs from what users have sent: it has
+ * durations in ms, and a value for every option. So this file converts durations to seconds, and leaves out most
+ * options that have their default.
+ *
+ * `agentNode` is the node of each instance that was registered without one. Responses do not name it.
+ */
 import { checkPhrases } from "../../../../src/support/text/phrases.ts";
 import { agentNode, sameNode } from "../../../../src/services/keys.ts";
 import type {
@@ -14,6 +20,7 @@ import { asRegistered, outputOf } from "../../../../src/services/checks/probes.t
 const seconds = (ms: number): number => ms / 1000;
 
 function checkToJson(definition: CheckDefinition) {
+  // A check that `synod check` runs on a host is stored as a ttl check. `asRegistered` restores what the user has sent.
   const check = asRegistered(definition);
   const { check: id, kind, name, notes, deregisterAfterMs } = check;
   const common = {
@@ -22,7 +29,7 @@ function checkToJson(definition: CheckDefinition) {
     ...(name === id ? {} : { name }),
     ...(notes === "" ? {} : { notes }),
     ...(deregisterAfterMs === null ? {} : { deregisterAfter: seconds(deregisterAfterMs) }),
-    // A check that a host runs is stored as a ttl check too. Its ttl is how long a result counts.
+    // The stored kind decides here, so a host's check shows a ttl too: how long one of its results counts.
     ...(definition.kind === "ttl" ? { ttl: seconds(definition.ttlMs) } : {}),
     ...("skipVerify" in check ? { skipVerify: true } : {}),
     ...("followsRedirects" in check ? { followsRedirects: true } : {}),
@@ -63,13 +70,14 @@ const timingToJson = ({
   ...(failuresBeforeCritical === 0 ? {} : { failuresBeforeCritical }),
 });
 
+/** A check's definition with its current state. */
 export const viewToJson = (view: CheckView) => ({
   ...checkToJson(view.definition),
   status: view.status,
   output: outputOf(view),
 });
 
-function partsToJson({ address, port, protocol, tags, meta, weights, ttlMs, region }: InstanceRecord) {
+function registeredFieldsToJson({ address, port, protocol, tags, meta, weights, ttlMs, region }: InstanceRecord) {
   return {
     address,
     port,
@@ -82,24 +90,30 @@ function partsToJson({ address, port, protocol, tags, meta, weights, ttlMs, regi
   };
 }
 
+/** An instance as it was registered, without its health. */
 export const recordToJson = (record: InstanceRecord) => ({
-  ...partsToJson(record),
+  ...registeredFieldsToJson(record),
   checks: record.checks.map(checkToJson),
 });
 
-/** The registered fields of an instance, its name and its address. */
+/** An instance without its checks. If it has no address of its own, it gets that of its node. */
 export const locatedJson = (view: InstanceView) => ({
   instance: view.instance,
   ...(sameNode(view.node, agentNode) ? {} : { node: view.node }),
-  ...partsToJson(view),
+  ...registeredFieldsToJson(view),
   address: view.address === "" ? view.nodeAddress : view.address,
 });
 
-/** A check without a result has no output. Consul's API shows it so, but Synod's own says what the check waits for. */
+/**
+ * A check of the instance itself, not of its node. A new check is critical and has no output until its first result,
+ * which looks like a fault. So the output then says what the check waits for.
+ */
 function ownCheckToJson(view: CheckView, { createRevision, modRevision }: InstanceView) {
   const json = viewToJson(view);
   const isFromRegistration = view.modRevision === modRevision || view.modRevision === createRevision;
-  if (json.output !== "" || json.status !== "critical" || !isFromRegistration) return json;
+  const awaitsFirstResult = json.output === "" && json.status === "critical" && isFromRegistration;
+  if (!awaitsFirstResult) return json;
+  // Synod runs an active check itself. For any other, the service must report.
   return { ...json, output: isActive(view.definition) ? notRun : notReported };
 }
 
