@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, parse } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -81,38 +81,35 @@ function checkSnapshot(folder: string, output: string): void {
 }
 
 function build(folder: string, maxKB: number, flags: readonly string[] = []): void {
-  const output = mkdtempSync(join(tmpdir(), "synod-dry-run-"));
-  try {
-    const { file, token } = writeSecrets(output);
-    const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output, "--secrets-file", file, ...flags], {
-      cwd: folder,
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "pipe"],
-      env: {
-        ...process.env,
-        CI: "true",
-        NO_COLOR: "1",
-        WRANGLER_HIDE_BANNER: "true",
-        WRANGLER_SEND_METRICS: "false",
-        WRANGLER_SEND_ERROR_REPORTS: "false",
-        WRANGLER_LOG_PATH: join(output, "log"),
-      },
-    });
-    const text = `${run.stdout}${run.stderr}`;
-    process.stdout.write(text);
-    if (run.error !== undefined) throw run.error;
-    if (run.status !== 0) {
-      process.exitCode = 1;
-    } else if (/warning/i.test(text)) {
-      process.stderr.write("The deployment builds, but with a warning; a warning is a failure here.\n");
-      process.exitCode = 1;
-    } else {
-      assert.match(text, /env\.SYNOD_TOKEN /, "the deployment has no root token");
-      assert.ok(!text.includes(token), "wrangler has printed the root token");
-      checkSize(output, maxKB);
-      if (given.length === 0) checkSnapshot(folder, output);
-    }
-  } finally {
-    rmSync(output, { recursive: true, force: true });
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "synod-dry-run-"));
+  const output = temporary.path;
+  const { file, token } = writeSecrets(output);
+  const run = spawnSync("wrangler", ["deploy", "--dry-run", "--outdir", output, "--secrets-file", file, ...flags], {
+    cwd: folder,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "pipe"],
+    env: {
+      ...process.env,
+      CI: "true",
+      NO_COLOR: "1",
+      WRANGLER_HIDE_BANNER: "true",
+      WRANGLER_SEND_METRICS: "false",
+      WRANGLER_SEND_ERROR_REPORTS: "false",
+      WRANGLER_LOG_PATH: join(output, "log"),
+    },
+  });
+  const text = `${run.stdout}${run.stderr}`;
+  process.stdout.write(text);
+  if (run.error !== undefined) throw run.error;
+  if (run.status !== 0) {
+    process.exitCode = 1;
+  } else if (/warning/i.test(text)) {
+    process.stderr.write("The deployment builds, but with a warning; a warning is a failure here.\n");
+    process.exitCode = 1;
+  } else {
+    assert.match(text, /env\.SYNOD_TOKEN /, "the deployment has no root token");
+    assert.ok(!text.includes(token), "wrangler has printed the root token");
+    checkSize(output, maxKB);
+    if (given.length === 0) checkSnapshot(folder, output);
   }
 }

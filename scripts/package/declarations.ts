@@ -4,7 +4,7 @@
  * because a program that wraps the library must name these types in its own declarations.
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -17,17 +17,14 @@ const head = '/// <reference lib="esnext.disposable" />\n';
 
 /** @param entries modules of `src/client`. @returns the text of each one's declarations. */
 export function declarationsOf(entries: readonly string[], root = repository): readonly string[] {
-  const output = mkdtempSync(join(tmpdir(), "synod-declarations-"));
-  try {
-    const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/package.json")), "bin/tsc");
-    const flags = ["--noEmit", "false", "--declaration", "--emitDeclarationOnly", "--rootDir", join(root, "src")];
-    const args = [tsc, "-p", join(root, "src/client"), ...flags, "--outDir", output];
-    const ran = spawnSync(process.execPath, args, { encoding: "utf8" });
-    if (ran.status !== 0) throw new Error(`the declarations do not build:\n${ran.stdout}${ran.stderr}`);
-    return entries.map((entry) => bundled(join(output, "client", `${entry}.d.ts`)));
-  } finally {
-    rmSync(output, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "synod-declarations-"));
+  const output = temporary.path;
+  const tsc = join(dirname(createRequire(import.meta.url).resolve("typescript/package.json")), "bin/tsc");
+  const flags = ["--noEmit", "false", "--declaration", "--emitDeclarationOnly", "--rootDir", join(root, "src")];
+  const args = [tsc, "-p", join(root, "src/client"), ...flags, "--outDir", output];
+  const ran = spawnSync(process.execPath, args, { encoding: "utf8" });
+  if (ran.status !== 0) throw new Error(`the declarations do not build:\n${ran.stdout}${ran.stderr}`);
+  return entries.map((entry) => bundled(join(output, "client", `${entry}.d.ts`)));
 }
 
 interface Module {

@@ -4,7 +4,7 @@
  * as a stream. workerd then logs the reason, and loads the Worker as usual, so no other test would notice.
  */
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runtimeBinary } from "../../src/launcher/programs.ts";
@@ -43,17 +43,14 @@ const config :Workerd.Config = (
 
 /** @returns what workerd has printed if the Worker does not qualify, and otherwise null. */
 export function snapshotFault(worker: BundledWorker): string | null {
-  const directory = mkdtempSync(join(tmpdir(), "synod-snapshot-"));
-  try {
-    cpSync(worker.bundle, join(directory, "worker.js"));
-    writeFileSync(join(directory, "probe.js"), probe);
-    writeFileSync(join(directory, "config.capnp"), configOf(worker));
-    const args = ["test", "--experimental", "--verbose", "config.capnp", "main:default"];
-    const { status, stdout, stderr, error } = spawnSync(runtimeBinary(), args, { cwd: directory, encoding: "utf8" });
-    if (error !== undefined) throw error;
-    const printed = stdout + stderr;
-    return status === 0 && printed.includes(success) ? null : printed;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "synod-snapshot-"));
+  const directory = temporary.path;
+  cpSync(worker.bundle, join(directory, "worker.js"));
+  writeFileSync(join(directory, "probe.js"), probe);
+  writeFileSync(join(directory, "config.capnp"), configOf(worker));
+  const args = ["test", "--experimental", "--verbose", "config.capnp", "main:default"];
+  const { status, stdout, stderr, error } = spawnSync(runtimeBinary(), args, { cwd: directory, encoding: "utf8" });
+  if (error !== undefined) throw error;
+  const printed = stdout + stderr;
+  return status === 0 && printed.includes(success) ? null : printed;
 }
