@@ -72,14 +72,11 @@ export interface Cluster {
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   const temporary =
     options.dataDir === undefined ? makeTemporaryDirectory(join(tmpdir(), "synod-cluster-")) : undefined;
-  const undo: (() => void | Promise<void>)[] = [];
+  const undo = new AsyncDisposableStack();
   let stopping: Promise<void> | undefined;
-  const undoAll = async (): Promise<void> => {
-    for (let step = undo.pop(); step !== undefined; step = undo.pop()) await step();
-  };
-  // A second call shares the first call's promise. Two loops over `undo` would run some steps too early.
-  const stop = async (): Promise<void> => (stopping ??= undoAll());
-  if (temporary !== undefined) undo.push(() => rmSync(temporary, { recursive: true, force: true }));
+  // A second call shares the first call's promise. A second `disposeAsync` would return before the steps have ended.
+  const stop = async (): Promise<void> => (stopping ??= undo.disposeAsync());
+  if (temporary !== undefined) undo.defer(() => rmSync(temporary, { recursive: true, force: true }));
   try {
     return await startIn(resolve(temporary ?? options.dataDir ?? ""), options, undo, stop);
   } catch (error) {
@@ -97,14 +94,14 @@ const socketRoot = (): string => (/^[\x20-\x7e]{1,72}$/.test(tmpdir()) ? tmpdir(
 async function startIn(
   directory: string,
   options: ClusterOptions,
-  undo: (() => void | Promise<void>)[],
+  undo: AsyncDisposableStack,
   stop: () => Promise<void>,
 ): Promise<Cluster> {
   const roundTrips = checkRoundTrips(options.rtt ?? {}, allRegions(chooseRegions(directory, "cluster", options)));
   const settings = settingsBindings(options);
   refuseAccidentalOpening(directory, "127.0.0.1", options.environment);
   const data = await openDataDirectory(directory, "cluster", options);
-  undo.push(() => data.keeper.release());
+  undo.defer(() => data.keeper.release());
   noteRootToken(directory, options.environment);
   const names = allRegions(data);
   if (options.dataDir === undefined) data.keeper.remove(directory);
@@ -121,7 +118,7 @@ async function startIn(
   data.keeper.remove(sockets);
   const socketOf = (name: string): string => join(sockets, name);
   const network = options.links === false ? null : await Network.open(names, roundTrips, socketOf);
-  undo.push(() => network?.close());
+  undo.defer(() => network?.close());
   const addressOf = (from: string, to: string): string => network?.address(from, to) ?? `unix:${socketOf(to)}`;
   await bundleWorker(entry, join(data.path, "gateway.js"));
   const secret = randomBytes(32).toString("hex");
@@ -141,7 +138,7 @@ async function startIn(
     byName.set(name, createRegion(name, port, context));
   }
   const regions = [...byName.values()];
-  undo.push(async () => {
+  undo.defer(async () => {
     await Promise.all(regions.map((region) => region.stop()));
   });
   await Promise.all(regions.map((region) => region.start()));
@@ -172,7 +169,7 @@ async function startIn(
     const has = (name: string): boolean => byName.has(name);
     const { kill, restart, wipe } = cluster;
     const control = await serveControl(options.controlPort, { network: linksOf(network), has, kill, restart, wipe });
-    undo.push(() => control.close());
+    undo.defer(() => control.close());
     controlUrl = control.url;
   }
   // `Object.assign` keeps the getter `regions`. A spread would copy its current value.
