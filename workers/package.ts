@@ -95,9 +95,7 @@ export function under(prefix: string, request: Request, env: Given, ctx: Context
 const inside = new WeakMap<Bindings, Bindings>();
 
 function withoutToken(bindings: Bindings): Bindings {
-  const open = inside.get(bindings) ?? ({ ...bindings, SYNOD_OPEN: "true" } satisfies Bindings);
-  inside.set(bindings, open);
-  return open;
+  return inside.getOrInsertComputed(bindings, () => ({ ...bindings, SYNOD_OPEN: "true" }) satisfies Bindings);
 }
 
 /** Synod for `new Synod(…)` in the same Worker: calls the gateway without the network. */

@@ -8,10 +8,10 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 /** @throws {RangeError} if the zone is unknown. */
 function formatOf(zone: string): Intl.DateTimeFormat {
-  const format =
-    formats.get(zone.toLowerCase()) ?? new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
-  formats.set(zone.toLowerCase(), format);
-  return format;
+  return formats.getOrInsertComputed(
+    zone.toLowerCase(),
+    () => new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" }),
+  );
 }
 
 /** @throws {RangeError} if the zone is unknown. */

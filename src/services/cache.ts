@@ -105,9 +105,7 @@ const cachesByStore = new WeakMap<RegistryReads, ServiceCache>();
 
 function cacheOf(reads: RegistryReads): ServiceCache {
   const store = reads.source ?? reads;
-  const cache = cachesByStore.get(store) ?? new ServiceCache(reads.object ?? null);
-  cachesByStore.set(store, cache);
-  return cache;
+  return cachesByStore.getOrInsertComputed(store, () => new ServiceCache(reads.object ?? null));
 }
 
 interface CachedService {

@@ -59,8 +59,7 @@ export class InstanceDecoder {
       if (key.type === "state") {
         const state = instanceStateIn(entry, ref);
         if (state === null) continue;
-        const states = statesById.get(id) ?? new Map<string, InstanceState>();
-        statesById.set(id, states.set(key.check, state));
+        statesById.getOrInsertComputed(id, () => new Map()).set(key.check, state);
         stateBytesById.set(id, (stateBytesById.get(id) ?? 0) + sizeOf(entry));
         if (this.#hasSuspectLeaseOfItsOwn(entry, ref)) idsWithSuspectState.add(id);
       } else {

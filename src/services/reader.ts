@@ -168,12 +168,7 @@ export class Reader {
   /** A node with its checks. No node is read twice. */
   node(node: NodeName): NodeWithChecks {
     const name = node.toLowerCase();
-    const alreadyRead = this.#nodes.get(name);
-    if (alreadyRead !== undefined) return alreadyRead;
-
-    const found = this.#unchangedNodes.get(name) ?? this.#readNode(node, name);
-    this.#nodes.set(name, found);
-    return found;
+    return this.#nodes.getOrInsertComputed(name, () => this.#unchangedNodes.get(name) ?? this.#readNode(node, name));
   }
 
   #readNode(node: NodeName, name: string): NodeWithChecks {

@@ -41,8 +41,7 @@ export function endingsOf(reads: Reads, ties: readonly Entry[]): readonly Operat
     const { node, checks, follower } = parseJson(textOf(value) ?? "") as Tie;
     const holds = (check: CheckName): boolean => {
       const name = keys.nodeCheckKey(node, check);
-      const since = known.get(name) ?? healthySince(reads, node, check);
-      known.set(name, since);
+      const since = known.getOrInsertComputed(name, () => healthySince(reads, node, check));
       return since <= createRevision;
     };
     return lease === null || checks.every(holds) ? [] : endingOf(lease, follower);

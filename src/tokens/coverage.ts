@@ -35,13 +35,11 @@ const spanOfRule = ({ name, prefix = "" }: Rule): Span =>
 
 /** The ranges of names on which the rules allow an action, in all namespaces, sorted by their start. */
 function allowedFor(rules: readonly Rule[], action: Action): readonly Allowed[] {
-  let index = indexes.get(rules);
-  if (index === undefined) {
+  const index = indexes.getOrInsertComputed(rules, () => {
     const all = rules.flatMap((rule) => actionsOf(rule).map((one) => ({ ...spanOfRule(rule), rule, action: one })));
     all.sort((a, b) => Number(a.from > b.from) - Number(a.from < b.from));
-    index = Map.groupBy(all, (one) => one.action);
-    indexes.set(rules, index);
-  }
+    return Map.groupBy(all, (one) => one.action);
+  });
   return index.get(action) ?? [];
 }
 

@@ -23,13 +23,14 @@ const overloads = new Map<number, Problem>();
 /** The response to a request that the scheduler has not started (SPEC G70). */
 export function refusal({ url, method }: Pick<Request, "url" | "method">, retryAfterSeconds: number): Response {
   const detail = "Synod is overloaded: too many requests wait at this gateway. Send fewer, and try again later";
-  const problem =
-    overloads.get(retryAfterSeconds) ??
-    new Problem("overloaded", detail, {
-      outcome: "not-applied",
-      headers: { "retry-after": String(retryAfterSeconds) },
-    });
-  overloads.set(retryAfterSeconds, problem);
+  const problem = overloads.getOrInsertComputed(
+    retryAfterSeconds,
+    () =>
+      new Problem("overloaded", detail, {
+        outcome: "not-applied",
+        headers: { "retry-after": String(retryAfterSeconds) },
+      }),
+  );
   return answerError(problem, partsOf(url).path, method);
 }
 

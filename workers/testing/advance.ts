@@ -129,8 +129,7 @@ class Settling {
   }
 
   #awaits({ name, claims }: Agenda["queues"][number]): boolean {
-    const since = this.#runningSince.get(`${name} ${claims}`) ?? realNow();
-    this.#runningSince.set(`${name} ${claims}`, since);
+    const since = this.#runningSince.getOrInsertComputed(`${name} ${claims}`, () => realNow());
     return realNow() - since < this.#waitMs;
   }
 }

@@ -45,8 +45,7 @@ function claimedIn(request: ClientRequest): readonly string[] {
 }
 
 function isAwaited(name: string, ms: number): boolean {
-  const until = awaitedUntil.get(name) ?? realNow() + ms;
-  awaitedUntil.set(name, until);
+  const until = awaitedUntil.getOrInsertComputed(name, () => realNow() + ms);
   return realNow() < until;
 }
 

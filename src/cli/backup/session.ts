@@ -36,9 +36,7 @@ export class BackupSession {
   }
 
   transport(namespace: string): Transport {
-    const transport = this.#transports.get(namespace) ?? transportOf({ ...this.#flags.values, namespace });
-    this.#transports.set(namespace, transport);
-    return transport;
+    return this.#transports.getOrInsertComputed(namespace, () => transportOf({ ...this.#flags.values, namespace }));
   }
 
   /** Sends a request with retries. Every request of a backup or a restore is idempotent. */

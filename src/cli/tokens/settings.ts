@@ -122,7 +122,7 @@ function claimsIn(text: string): Claims {
   for (const pair of readList("--claims", text) ?? []) {
     const [, claim, value] = /^([^=]+)=(.+)$/s.exec(pair) ?? [];
     if (claim === undefined || value === undefined) throw new UsageError(`--claims takes CLAIM=VALUE, not "${pair}"`);
-    claims.set(claim, [...(claims.get(claim) ?? []), value]);
+    claims.getOrInsert(claim, []).push(value);
   }
   return Object.fromEntries(claims);
 }

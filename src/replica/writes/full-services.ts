@@ -27,9 +27,7 @@ const mostCounts = 256;
 const countsByStore = new WeakMap<Store, Lru<Count>>();
 
 function countsOf(store: Store): Lru<Count> {
-  const counts = countsByStore.get(store) ?? new Lru<Count>(mostCounts);
-  countsByStore.set(store, counts);
-  return counts;
+  return countsByStore.getOrInsertComputed(store, () => new Lru<Count>(mostCounts));
 }
 
 function currentCount(store: Store, service: ServiceName): Count {

@@ -43,8 +43,7 @@ export class LegacyAgentChecks {
   }
 
   countsFor(check: CheckView, instance: Pick<Entry, "createRevision">): boolean {
-    const cutoff = this.#cutoffs.get(check) ?? cutoffOf(this.#reads, check);
-    this.#cutoffs.set(check, cutoff);
+    const cutoff = this.#cutoffs.getOrInsertComputed(check, () => cutoffOf(this.#reads, check));
     return instance.createRevision < cutoff;
   }
 }

@@ -39,11 +39,11 @@ export function dueFallbacks(
 ): readonly Fallback[] {
   const records = new Map<ByteString, unknown>();
   return fallbacks.filter(({ unless }) => {
-    if (!records.has(unless.key)) {
-      const value = valueOf(unless.key);
-      records.set(unless.key, value === undefined ? null : parseJson(textOf(value) ?? ""));
-    }
-    return !matches(records.get(unless.key), unless);
+    const record = records.getOrInsertComputed(unless.key, (key) => {
+      const value = valueOf(key);
+      return value === undefined ? null : parseJson(textOf(value) ?? "");
+    });
+    return !matches(record, unless);
   });
 }
 

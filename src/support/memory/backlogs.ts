@@ -71,8 +71,7 @@ export class Backlogs {
 
   /** Several requests may track the same backlog. It then counts once, until the last of them ends. */
   track(backlog: Backlog, timers: Timers): BacklogCounter {
-    const entry = this.#entries.get(backlog) ?? { bytes: 0, holders: 0, isFresh: true };
-    this.#entries.set(backlog, entry);
+    const entry = this.#entries.getOrInsertComputed(backlog, () => ({ bytes: 0, holders: 0, isFresh: true }));
     entry.holders += 1;
     let hasEnded = false;
     let cancelLook: (() => void) | null = null;

@@ -30,11 +30,9 @@ const noBytes = new Uint8Array(0);
 const camelCases = new Map<string, string>();
 
 function camelCaseOf(name: string): string {
-  const known = camelCases.get(name);
-  if (known !== undefined) return known;
-  const camel = name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
-  camelCases.set(name, camel);
-  return camel;
+  return camelCases.getOrInsertComputed(name, () =>
+    name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase()),
+  );
 }
 
 export class Message {

@@ -36,8 +36,7 @@ const parsedRanges = new WeakMap<readonly string[], readonly Range[]>();
 
 /** True if an address or a range lies inside one of `ranges`. */
 export function isInRanges(inner: string, ranges: readonly string[]): boolean {
-  const outer = parsedRanges.get(ranges) ?? ranges.map((range) => ipaddr.parseCIDR(range));
-  parsedRanges.set(ranges, outer);
+  const outer = parsedRanges.getOrInsertComputed(ranges, () => ranges.map((range) => ipaddr.parseCIDR(range)));
   const [address, bits] = inner.includes("/") ? ipaddr.parseCIDR(inner) : [ipaddr.parse(inner), Infinity];
   return outer.some(
     ([first, least]) => first.kind() === address.kind() && bits >= least && address.match(first, least),

@@ -46,11 +46,7 @@ export function oncePerBody<Body extends object, Parsed>(
   parse: (body: Body, context: RequestContext) => Parsed,
 ): (call: { readonly body: Body; readonly context: RequestContext }) => Parsed {
   const known = new WeakMap<Body, Parsed>();
-  return ({ body, context }) => {
-    const parsed = known.get(body) ?? parse(body, context);
-    known.set(body, parsed);
-    return parsed;
-  };
+  return ({ body, context }) => known.getOrInsertComputed(body, () => parse(body, context));
 }
 
 /** A request that the dispatcher has parsed by its declaration. */

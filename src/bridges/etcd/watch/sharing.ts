@@ -103,10 +103,9 @@ export class Sharing {
       if (reading.type === "page" && reading.upTo < from) await pause(watchLimits.retryMs);
       return reading;
     };
-    const reading =
-      this.#historyReads.get(name) ?? this.#historyTurns.run(read).finally(() => this.#historyReads.delete(name));
-    this.#historyReads.set(name, reading);
-    return reading;
+    return this.#historyReads.getOrInsertComputed(name, () =>
+      this.#historyTurns.run(read).finally(() => this.#historyReads.delete(name)),
+    );
   }
 
   close(): void {
@@ -173,8 +172,7 @@ export class Sharing {
     await Promise.all(
       group.map(async (one) => {
         const name = JSON.stringify(one.scope);
-        const check = checks.get(name) ?? this.#source.refusal([one.scope]);
-        checks.set(name, check);
+        const check = checks.getOrInsertComputed(name, () => this.#source.refusal([one.scope]));
         const refusal = await check;
         if (refusal !== null) this.#refusals.set(one, refusal);
       }),

@@ -83,9 +83,7 @@ export class JobRows {
   /** False if no ordinary key has this key's two-byte prefix. Callers then save a lookup among the keys. */
   mayHaveKeys(key: ByteString): boolean {
     const prefix = key.slice(0, 2) as ByteString;
-    const known = this.#hasKeys.get(prefix) ?? this.#keys.first(spanOf(prefix), 1) !== null;
-    this.#hasKeys.set(prefix, known);
-    return known;
+    return this.#hasKeys.getOrInsertComputed(prefix, () => this.#keys.first(spanOf(prefix), 1) !== null);
   }
 
   noteKey(key: ByteString): void {

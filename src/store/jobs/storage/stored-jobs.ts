@@ -83,7 +83,7 @@ export class StoredJobs {
     const from = runningRow(queue, job, before);
     if (from === null || from.name === to?.name) return;
     jobOrder.remove(queue, from, from.name);
-    this.#left.set(queue, (this.#left.get(queue) ?? new Set<number>()).add(before.token));
+    this.#left.getOrInsertComputed(queue, () => new Set()).add(before.token);
   }
 
   /** Returns a function that reads a large field from the job's record as it was stored in a key. */

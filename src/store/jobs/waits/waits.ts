@@ -69,8 +69,7 @@ class RunWaits {
 
   /** The wait of the step's first waiting job. Jobs start in their order, so one that has failed is among the first. */
   #ofJobs(run: RunName, { name: step, queue }: JobStep): Wait | null {
-    const waits = this.#queues.get(queue) ?? new QueueWaits(this.#tables, queue, this.#now);
-    this.#queues.set(queue, waits);
+    const waits = this.#queues.getOrInsertComputed(queue, () => new QueueWaits(this.#tables, queue, this.#now));
     const limit = limits.jobs.waitJobsOfStep;
     const open = this.#tables.jobOrder.page(runId(run), "openParts", { group: step, after: null, limit });
     for (const { name } of open) {

@@ -94,9 +94,8 @@ async function servicesWith(call: Call, reads: LookupReads, filter: Filter, fits
   const tags = new Map<string, Set<string>>();
   for (const one of await allInstances(reads)) {
     for (const { ServiceName, ServiceTags } of entriesOf(call, one, filter, fits)) {
-      const known = tags.get(String(ServiceName)) ?? new Set<string>();
+      const known = tags.getOrInsertComputed(String(ServiceName), () => new Set());
       for (const tag of ServiceTags as readonly string[]) known.add(tag);
-      tags.set(String(ServiceName), known);
     }
   }
   return Object.fromEntries([...tags].map(([name, all]) => [name, [...all].toSorted()]));
