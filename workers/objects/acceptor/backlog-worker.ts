@@ -1,7 +1,13 @@
 /**
- * An acceptor's alarm: works off the decisions that other regions have missed (SPEC P10). Each alarm takes one step for
- * each region, so that it stays within the platform's limits on calls and their chains. The tries are bounded, so an
- * idle namespace falls silent even if a region stays down.
+ * Brings other regions the decisions that they have missed, for example while they were down (SPEC P10). Gateways report
+ * such decisions to an acceptor, which stores them as a "backlog" for each region. This is that acceptor's alarm.
+ *
+ * A backlog has up to two kinds of work: a list of missed decisions, and a comparison of all decisions, page by page,
+ * which finds those that are not listed. Each alarm takes only one step for each region, so that it stays within the
+ * platform's limits on calls.
+ *
+ * Failed steps are repeated after growing pauses, but only `catchUpTries` times. So an idle namespace falls silent
+ * even if a region stays down. The next vote or report starts the alarm again.
  */
 import { sealedBy } from "../../../src/paxos/identity.ts";
 import { setDigest } from "../../../src/paxos/membership.ts";
@@ -41,14 +47,14 @@ export class BacklogWorker {
   }
 
   /**
-   * Call this after the acceptor has handled a request. An inquiry does not resume tries that have failed: it may be
-   * another acceptor's try, and the two would keep each other awake.
+   * Call this after the acceptor has handled a request. After failures, only a vote or a report starts the alarm again.
+   * An inquiry does not, because it may come from another acceptor's alarm, and the two would keep each other awake.
    */
   resumeAfter(request: AcceptorRequest): void {
     const backlogs = this.#executor.storage.backlog.all();
     if (backlogs.length === 0) return;
-    const isUse = request.body.type === "missed" || subjectsVotedBy(request).length > 0;
-    if (isUse || backlogs.some(({ failures }) => failures === 0)) this.resume();
+    const isVoteOrReport = request.body.type === "missed" || subjectsVotedBy(request).length > 0;
+    if (isVoteOrReport || backlogs.some(({ failures }) => failures === 0)) this.resume();
   }
 
   /** Sets the alarm if there is work, also after the tries have run out. */
@@ -56,8 +62,14 @@ export class BacklogWorker {
     const backlogs = this.#executor.storage.backlog.all();
     if (backlogs.length === 0) return;
     const now = this.#platform.now();
-    const at = Math.max(now + catchUpMinMs, Math.min(now, this.#triedAt) + pauseOf(backlogs));
-    if (this.#alarmAt === null || at < this.#alarmAt || now > this.#alarmAt + limits.store.alarmLostMs) this.#set(at);
+    // `#triedAt` lies in the future if the clock was set back.
+    const pauseEndsAt = Math.min(now, this.#triedAt) + pauseOf(backlogs);
+    const at = Math.max(now + catchUpMinMs, pauseEndsAt);
+
+    // An alarm that is long overdue counts as lost.
+    const setAt = this.#alarmAt;
+    const hasTimelyAlarm = setAt !== null && setAt <= at && now <= setAt + limits.store.alarmLostMs;
+    if (!hasTimelyAlarm) this.#set(at);
   }
 
   async alarm(): Promise<void> {
@@ -74,10 +86,11 @@ export class BacklogWorker {
     this.#platform.setAlarm(at);
   }
 
+  /** Takes one step, and stores the backlog with its new number of failures in a row. */
   async #try(backlog: Backlog): Promise<void> {
     const progress = await this.#step(backlog).catch((error: unknown) => {
       if (error instanceof Problem) return null;
-      // An unexpected error counts too. Otherwise each request would cause another try within a second.
+      // A bug counts as a failure too. Otherwise each request would cause another try within a second.
       this.#executor.storage.backlog.update({ ...backlog, failures: backlog.failures + 1 });
       this.#triedAt = this.#platform.now();
       throw error;
@@ -86,29 +99,43 @@ export class BacklogWorker {
     this.#executor.storage.backlog.update(next);
   }
 
-  /** Repairs one group of decisions, or else compares one page. @returns null if there was no progress. */
+  /**
+   * Brings the region some of its missed decisions. If none is listed, compares the next page.
+   * @returns what is left of the backlog. Null if there was no progress.
+   */
   async #step(backlog: Backlog): Promise<Backlog | null> {
     const { region, compareAfter } = backlog;
     const { storedIdentity: own, counter } = this.#executor.storage;
     const missed = this.#executor.storage.backlog.missedBy(region);
-    // Only a new set of acceptors helps after a seal or a loss, and that set inherits all decisions.
-    const dropped = (): Backlog => {
+
+    // The work is useless if either acceptor is out of service. Their replacements copy all decisions anyway.
+    const dropWork = (): Backlog => {
       this.#executor.storage.backlog.remove(region, missed, counter);
       return { ...backlog, compareAfter: null };
     };
-    if (own === null || own.members === null || own.retired !== null || sealedBy(own) !== null) return dropped();
+    if (own === null || own.members === null || own.retired !== null || sealedBy(own) !== null) return dropWork();
+
+    // An acceptor of the namespace's first set has no `set` stored, and searches for it as a gateway does.
     const context = this.#platform.contextOf({ namespace: own.namespace, region: own.region });
     const set = own.set === undefined ? await findSet(context, "lookup", Infinity) : followSet(context, own.set);
-    if (set !== null && (set.lost.has(region) || set.current.epoch > (own.set?.epoch ?? 0))) return dropped();
+    const hasRegionLostStorage = set !== null && set.lost.has(region);
+    const hasLaterSet = set !== null && set.current.epoch > (own.set?.epoch ?? 0);
+    if (hasRegionLostStorage || hasLaterSet) return dropWork();
+
+    // The set that was found is not this acceptor's, and no later one. The next try searches again.
     if (set === null || setDigest(set.members) !== setDigest(own.members)) {
       doubtSet(context);
       return null;
     }
-    if (missed.length > 0 || compareAfter === null) {
+
+    const isComparisonNext = missed.length === 0 && compareAfter !== null;
+    if (!isComparisonNext) {
       const done = await catchUp(context, set, region, missed);
       this.#executor.storage.backlog.remove(region, done, counter);
       return done.length > 0 ? backlog : null;
     }
+
+    // What the region lacks in this page joins the list, which the next steps work off.
     const compared = await comparePage(context, set, [region, own.region], compareAfter);
     if (compared === null) return null;
     this.#executor.storage.backlog.add({ region, subjects: compared.subjects, wasSilent: true }, counter);

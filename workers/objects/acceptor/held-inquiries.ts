@@ -1,6 +1,9 @@
 /**
- * Delays inquiries about decisions for which this acceptor has no vote (SPEC P9). To Paxos, a held inquiry is only a
- * message that arrives late. Nothing is stored: if the object restarts, the calls fail and the gateways ask again.
+ * Lets a client wait for a decision without polling (SPEC P9). Its gateway sends an inquiry, which asks for this
+ * acceptor's vote. If there is no vote yet, the inquiry is held here, and is handled once there is one or its time is up.
+ *
+ * To Paxos, a held inquiry is only a message that arrives late. Nothing is stored: if the object restarts, the calls fail
+ * and the gateways ask again.
  */
 import { admit, sealedBy } from "../../../src/paxos/identity.ts";
 import { stillInheriting } from "../../../src/paxos/change/acceptor.ts";
@@ -13,7 +16,9 @@ import type { AcceptorExecutor } from "./acceptor-executor.ts";
 export class HeldInquiries {
   readonly #executor: AcceptorExecutor;
   readonly #after: After;
+  /** For each decision, the functions that release its inquiries. */
   readonly #held = new Map<Subject, Set<() => void>>();
+  /** The number of held inquiries of all decisions. */
   #count = 0;
 
   constructor(executor: AcceptorExecutor, after: After) {
@@ -21,7 +26,7 @@ export class HeldInquiries {
     this.#after = after;
   }
 
-  /** Whether to `hold` the request instead of handling it now. A refusal is never delayed. */
+  /** Whether to `hold` the request. One that `admit` or `stillInheriting` would refuse gets that refusal at once. */
   mayHold(request: AcceptorRequest): request is AcceptorRequest & { type: "protocol"; holdMs: number } {
     if (request.type !== "protocol" || request.holdMs === undefined) return false;
     const { storage } = this.#executor;
@@ -34,7 +39,7 @@ export class HeldInquiries {
     );
   }
 
-  /** Calls `handle` once the decision has a vote, the acceptor is sealed, or the time is up. */
+  /** Calls `handle` once the decision has a vote, new acceptors have replaced this one, or the time is up. */
   hold(subject: Subject, holdMs: number, handle: () => void): void {
     const held = this.#held.get(subject) ?? new Set();
     const release = (): void => {
@@ -52,6 +57,8 @@ export class HeldInquiries {
   /** Call this after the acceptor has handled a request. */
   releaseAfter(request: AcceptorRequest): void {
     if (this.#count === 0) return;
+
+    // A sealed acceptor has been replaced, and never votes again. So all its inquiries must go to the new acceptors.
     const isSealed = sealedBy(this.#executor.storage.storedIdentity) !== null;
     for (const subject of isSealed ? this.#held.keys() : subjectsVotedBy(request)) {
       const held = this.#held.get(subject);
@@ -63,7 +70,7 @@ export class HeldInquiries {
     try {
       return this.#executor.storage.subjectState(subject).highest > 0;
     } catch (error) {
-      // An inquiry about a damaged row is declined at once.
+      // An inquiry about a damaged row will be declined. The row counts as a vote, so that this happens at once.
       if (error instanceof DamagedRow) return true;
       throw error;
     }

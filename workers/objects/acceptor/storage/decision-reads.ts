@@ -1,9 +1,11 @@
 /**
- * Reads and checks the rows of an acceptor's table `decisions`. Called only by `decision-rows.ts`. Upholds D4.
+ * Reads an acceptor's table `decisions`, and detects rows that the disk has damaged (SPEC D4). Called only by
+ * `decision-rows.ts`. A row's id is the decision's "subject". A row has its vote either in the columns `ballot` and
+ * `value`, or in a row of the table `bundles`, to which the column `place` then points (`vote-bundles.ts`).
  *
- * A damaged id is worse than a damaged vote. It hides its own row, and misleads SQLite's binary search for other ids.
- * But a search that it has misled ends right beside it. So a decision counts as absent only if both of its neighbours
- * have sound ids.
+ * A checksum exposes a damaged vote. A damaged id is worse: it hides its own row, and can mislead SQLite's binary search
+ * for other ids. The acceptor would then deny a vote that it has given. But a misled search ends right beside the damaged
+ * id. So ids have checksums too, and a decision counts as absent only if the ids on both sides of it are sound.
  */
 import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { DamagedRow } from "../../../../src/paxos/acceptor.ts";
@@ -36,13 +38,15 @@ export interface DecisionHead {
 const noRow: DecisionHead = { promised: null, valueBytes: null, hasRow: false };
 const misled = new DamagedRow("a damaged id may have misled the search");
 
-/** A row's checksum and id, in one column. */
+/** A subquery can return only one column. So a neighbour is the text "CHECKSUM ID", which `idIn` takes apart. */
 const neighbour = "SELECT coalesce(id_checksum, '') || ' ' || id FROM decisions";
+/** For each id in `values` (SQLite calls it `column1`): the row below it, and its own row or else the one above. */
 const selectNeighbours = (values: string): string =>
   `SELECT (${neighbour} WHERE id < column1 ORDER BY id DESC LIMIT 1) AS below,
      (${neighbour} WHERE id >= column1 ORDER BY id LIMIT 1) AS next FROM (VALUES ${values})`;
 
 const ballotColumns = "decisions.id AS id, promised, place, coalesce(decisions.ballot, bundles.ballot) AS ballot";
+/** Reads a bundled value, which is small. Of a value in the row itself, reads only the size. */
 const selectHeads = (values: string): string =>
   `SELECT ${ballotColumns}, ${bundleSql.entry} AS value, octet_length(value) AS bytes
    FROM (VALUES ${values}) CROSS JOIN decisions ON decisions.id = column1 ${bundleSql.join}`;
@@ -54,11 +58,12 @@ const selectFrom = `${selectRows} WHERE decisions.id >= ? ORDER BY decisions.id 
 /** The plus signs make SQLite read the whole table instead of searching it. */
 const selectWithoutSearch = `${selectRows} WHERE +decisions.id >= ? ORDER BY +decisions.id LIMIT ${rowsAtOnce}`;
 
-/** Rows of 0.15.0 and earlier have no checksum. */
+/** A sound id has one of the two prefixes, and matches its checksum. Rows of 0.15.0 and earlier have no checksum. */
 const isSoundId = (id: string, checksum: SqlValue | undefined): boolean =>
   (id.startsWith(BEFORE_DECISIONS) || id.startsWith(SUCCESSOR)) && (!checksum || Number(checksum) === idChecksum(id));
 
 const idIn = (found: string): string => found.slice(found.indexOf(" ") + 1);
+/** At either end of the table there is no neighbour, which is sound too. */
 const isSoundNeighbour = (found: SqlValue | undefined): boolean =>
   typeof found !== "string" || isSoundId(idIn(found), found.slice(0, found.indexOf(" ")));
 
@@ -73,6 +78,7 @@ export function readHeads(sql: Sql, subjects: readonly Subject[]): ReadonlyMap<S
     const hasRow = typeof next === "string" && idIn(next) === subject;
     if (hasRow) stored.push([subject]);
     const isAbsent = !hasRow && isSoundNeighbour(below) && isSoundNeighbour(next);
+    // For a decision with a row, the next loop replaces `misled`, unless its search misses that row.
     heads.set(subject, isAbsent ? noRow : misled);
   }
 
@@ -95,8 +101,10 @@ export function* rowsAfter(sql: Sql, after: Subject): Generator<DecisionRow | Da
   const ballots: BundleBallots = new Map();
   for (let at = after, isLast = false; !isLast;) {
     let rows = sql.all(selectFrom, at);
-    const isInPlace = rows[0]?.["id"] === at || isSoundNeighbour(sql.all(selectNeighbours("(?)"), at)[0]?.["below"]);
-    if (!isInPlace || !rows.every(hasSoundId)) {
+
+    // If the search has not found `at` itself, the row before its start shows whether it was misled.
+    const hasSoundStart = rows[0]?.["id"] === at || isSoundNeighbour(neighbourBelow(sql, at));
+    if (!hasSoundStart || !rows.every(hasSoundId)) {
       yield misled;
       rows = sql.all(selectWithoutSearch, at);
     }
@@ -104,18 +112,25 @@ export function* rowsAfter(sql: Sql, after: Subject): Generator<DecisionRow | Da
     isLast = rows.length < rowsAtOnce;
     for (const row of rows) {
       const subject = String(row["id"]) as Subject;
+      // Synod's own decisions on the next set of acceptors sort after all decisions of clients.
       if (subject.startsWith(SUCCESSOR) && hasSoundId(row)) return;
+
       const decision = orDamage(() => decisionIn(subject, row, ballots));
-      // A damaged id may equal a sound one, and must not take its place.
+      // `misled` has reported this row. Its damaged id may equal a sound one, whose row would be skipped if `at` moved.
       if (decision instanceof DamagedRow && !hasSoundId(row)) continue;
+      // Each page begins at `at`, which the caller has already.
       if (subject !== at) yield decision;
       at = subject;
     }
   }
 }
 
+const neighbourBelow = (sql: Sql, subject: Subject): SqlValue | undefined =>
+  sql.all(selectNeighbours("(?)"), subject)[0]?.["below"];
+
 const hasSoundId = (row: SqlRow): boolean => isSoundId(String(row["id"]), row["id_checksum"]);
 
+/** Returns a `DamagedRow` instead of throwing it, so that the other rows of the same read stay usable. */
 function orDamage<Result>(decode: () => Result): Result | DamagedRow {
   try {
     return decodeRow(decode);
@@ -138,7 +153,7 @@ function voteIn(subject: Subject, row: SqlRow, ballots?: BundleBallots): Vote {
   return bundledVote(subject, ballot, value);
 }
 
-/** A bundled vote is also the promise, until a higher one is stored in the row. */
+/** The row of a bundled vote begins without a promise. The vote's ballot is the promise until a higher one is stored. */
 const promiseIn = (subject: Subject, row: SqlRow, vote: Vote | null): Ballot =>
   row["promised"] === null && vote !== null ? vote.ballot : unpackPromise(subject, textIn(row, "promised"));
 

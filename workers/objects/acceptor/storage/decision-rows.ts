@@ -1,14 +1,19 @@
 /**
- * An acceptor's promises and votes for decisions. Called only by `acceptor-storage.ts`. Upholds D4 to D6.
+ * Stores an acceptor's promises and votes for decisions (values that are chosen once). A decision's key is its "subject".
+ * Called only by `acceptor-storage.ts`, which first sets the changes of a step, and then calls `write` (SPEC D4 to D6).
  *
- * Cloudflare bills each written row, so a decision's row in the table `decisions` is usually written once:
+ * Cloudflare bills each written row. A decision gets a promise and then a vote, but its row in the table `decisions` is
+ * usually written only once:
  *
- * - A new promise waits in the acceptor's shared row (`open-promises.ts`).
- * - A lone vote, or a large one, is stored in the decision's row.
- * - The small votes of a group are stored together (`vote-bundles.ts`), and the decision's row has only their place.
- *   Such a narrow row is written a little later, in sorted order (`waiting-rows.ts`).
+ * | Change                      | Where it goes                                                                      |
+ * | --------------------------- | ---------------------------------------------------------------------------------- |
+ * | a promise, before any row   | the acceptor's one row of state, which is written anyway (`open-promises.ts`)      |
+ * | a single or a large vote    | the decision's row                                                                 |
+ * | several small votes at once | a "bundle": one row for many votes (`vote-bundles.ts`)                             |
  *
- * A statement costs far more than one more row in it, so the decisions of a group are read and written together (P6).
+ * The row of a bundled decision only points to its vote, and is written a little later (`waiting-rows.ts`).
+ *
+ * A statement costs far more than one more row in it, so the decisions of a step are read and written together (P6).
  * The copies in memory are safe because only this class writes the table, and it is replaced after a rollback (D3).
  */
 import { DamagedRow } from "../../../../src/paxos/acceptor.ts";
@@ -61,26 +66,26 @@ export class DecisionRows {
   readonly waiting: WaitingRows;
   readonly #sql: Sql;
   readonly #open: OpenPromises;
-  /** Copies of rows, with the changes in `#updates`. */
+  /** The "head" of each decision that was read: its promise, and the size of its vote. Includes `#updates`. */
   readonly #heads = new Map<Subject, DecisionHead | DamagedRow>();
   /** The changes since the last `write`. */
   readonly #updates = new Map<Subject, Update>();
 
-  /** @param openPromises the last value of `openPromises`. */
+  /** @param openPromises the text that the caller has stored last, from the getter `openPromises`. */
   constructor(sql: Sql, openPromises = "[]") {
     this.#sql = sql;
     this.#open = new OpenPromises(openPromises);
     this.waiting = new WaitingRows(sql);
   }
 
-  /** The column of the shared row. */
+  /** The promises of decisions without a row, as text. The caller stores it in the acceptor's row of state. */
   get openPromises(): string {
     return this.#open.packed;
   }
 
   /** Reads the heads together, so that `head` needs no statement for them. */
   read(subjects: readonly Subject[]): void {
-    // Reads and declined messages leave heads behind.
+    // `write` clears the heads. But they would pile up while no message changes anything.
     if (this.#heads.size > limits.decisions.cachedHeads && this.#updates.size === 0) this.#heads.clear();
 
     const unknown: Subject[] = [];
@@ -110,7 +115,10 @@ export class DecisionRows {
     return valueBytes === null ? [] : [vote ?? readVote(this.#sql, subject)];
   }
 
-  /** The clients' decisions after this subject, sorted. A handover also needs the open promises (M6). */
+  /**
+   * The clients' decisions after this subject, sorted. Those with only a promise and no row are merged in, because new
+   * acceptors copy this list, and must keep the promises too (M6).
+   */
   *after(subject: Subject): Generator<DecisionRow | DamagedRow> {
     this.waiting.writeAll();
     const open = this.#open
@@ -156,14 +164,16 @@ export class DecisionRows {
     const { hasRoom } = this.#open;
     const promises: Pick<Update, "subject" | "promised">[] = [];
     for (const update of updates.filter(({ vote }) => vote === null)) {
-      // The promise on a successor needs a row, because it must survive `discard`.
-      const mayWait = hasRoom && !update.hasRow && update.subject < AFTER_DECISIONS;
-      if (mayWait) this.#open.set(update.subject, update.promised, counter);
+      // Synod's own decision on the next set of acceptors needs a row, because its promise must survive `discard`.
+      const isClientsDecision = update.subject < AFTER_DECISIONS;
+      const mayGoWithoutRow = hasRoom && !update.hasRow && isClientsDecision;
+      if (mayGoWithoutRow) this.#open.set(update.subject, update.promised, counter);
       else promises.push(update);
     }
     const votes = updates.filter((update): update is VoteUpdate => update.vote !== null);
     for (const { subject } of [...promises, ...votes]) this.#open.delete(subject);
 
+    // If a proposer has died between its phases, no vote follows. Its promises get rows after a while.
     const abandoned = this.#open.abandoned(counter);
     for (const { subject } of abandoned) this.#open.delete(subject);
 
@@ -172,14 +182,15 @@ export class DecisionRows {
   }
 
   #writeVotes(updates: readonly VoteUpdate[]): void {
-    const wide = updates.filter((update) => !fitsBundle(update));
+    const inOwnRow = updates.filter((update) => !fitsBundle(update));
     const places: (readonly [Subject, number])[] = [];
+    // A bundle has one ballot, so only consecutive votes with the same ballot share one.
     for (const run of runsOf(updates.filter(fitsBundle), (a, b) => sameBallot(a.promised, b.promised))) {
-      if (run.length < limits.decisions.leastBundledVotes) wide.push(...run);
+      if (run.length < limits.decisions.leastBundledVotes) inOwnRow.push(...run);
       else places.push(...appendVotes(this.#sql, run[0].promised, run));
     }
 
-    forRows(this.#sql, wide.map(voteColumns), writeVotes);
+    forRows(this.#sql, inOwnRow.map(voteColumns), writeVotes);
     if (places.length > 0) this.waiting.add(places);
   }
 
@@ -206,8 +217,11 @@ export class DecisionRows {
 }
 
 /**
- * A decision with a row keeps it, so it leaves at most one outdated vote in a bundle. Copies from a backup or from
- * the previous set arrive sorted, and gain nothing for the rows of bundles.
+ * Whether a vote may go into a bundle. Besides large votes, three kinds may not:
+ *
+ * - The decision has a row already. A bundle never changes, so each further vote would leave an outdated one behind.
+ * - The vote is a copy from a backup or from earlier acceptors. Such copies arrive sorted, so their rows are cheap.
+ * - The promise differs from the vote's ballot. A bundle stores one ballot for both.
  */
 const fitsBundle = ({ hasRow, promised, vote }: VoteUpdate): boolean =>
   !hasRow &&

@@ -1,7 +1,10 @@
 /**
- * The promises of decisions that have no row yet. They are a column of the acceptor's shared row, which each phase of a
- * decision writes anyway. So a decision's own row is written once, with its vote. A decision is either here or in the
- * table, and `decision-rows.ts` moves it in one transaction (SPEC D5).
+ * Saves one billed row for each decision (SPEC D5). An acceptor first promises, and then votes, so it would write the
+ * decision's row twice. Instead the promise stays "open": it is kept in a column of the row that has the acceptor's own
+ * state, which each phase of a decision writes anyway. The decision's row is then written once, with its vote.
+ *
+ * This class is that column in memory. A decision is either here or in the table `decisions`, and `decision-rows.ts`
+ * moves it in one transaction.
  */
 import { sameBallot, type Ballot } from "../../../../src/paxos/ballot.ts";
 import type { Subject } from "../../../../src/paxos/messages.ts";
@@ -12,7 +15,7 @@ import { packBallot, unpackBallot } from "./stored-votes.ts";
 interface OpenPromise {
   readonly subject: Subject;
   readonly promised: Ballot;
-  /** The acceptor's counter when it made the promise. */
+  /** The acceptor's count of its steps when it made the promise. This gives the promise's age without a clock. */
   readonly counter: number;
 }
 
@@ -25,7 +28,7 @@ export class OpenPromises {
   #packed: string;
   #hasChanged = false;
 
-  /** @param packed the last value of `packed`. */
+  /** @param packed the stored column, as the getter `packed` has returned it. */
   constructor(packed: string) {
     this.#packed = packed;
     for (const [text, counter, subjects] of JSON.parse(packed) as readonly StoredGroup[]) {
@@ -34,7 +37,7 @@ export class OpenPromises {
     }
   }
 
-  /** The stored form. */
+  /** The text of the column: a JSON array of `StoredGroup`. */
   get packed(): string {
     if (!this.#hasChanged) return this.#packed;
     const groups = runsOf(this.all(), (a, b) => a.counter === b.counter && sameBallot(a.promised, b.promised)).map(
@@ -44,7 +47,7 @@ export class OpenPromises {
     return (this.#packed = JSON.stringify(groups));
   }
 
-  /** If there is none, new promises get rows. So one more group may exceed the limit. */
+  /** Without room, new promises get rows. The caller asks once for each step, so one step may exceed the limit. */
   get hasRoom(): boolean {
     return this.packed.length < limits.decisions.openPromiseCharacters;
   }
@@ -58,6 +61,7 @@ export class OpenPromises {
   }
 
   set(subject: Subject, promised: Ballot, counter: number): void {
+    // Deleting first moves a repeated promise to the end, which keeps the map sorted by age.
     this.#all.delete(subject);
     this.#all.set(subject, { subject, promised, counter });
     this.#hasChanged = true;
@@ -67,7 +71,7 @@ export class OpenPromises {
     if (this.#all.delete(subject)) this.#hasChanged = true;
   }
 
-  /** The promises whose proposer seems gone. They would otherwise fill the shared row for ever. */
+  /** The promises that no vote has followed for many steps. The caller gives them rows, or they would stay for ever. */
   abandoned(counter: number): readonly OpenPromise[] {
     const found: OpenPromise[] = [];
     for (const promise of this.#all.values()) {

@@ -1,10 +1,11 @@
 /**
- * An acceptor's table `bundles`, which has the small votes of groups of decisions (SPEC D5). Called by
- * `decision-rows.ts`.
+ * Makes it cheap for an acceptor to store many small votes at once (SPEC D5). Called by `decision-rows.ts`.
  *
- * Each random id changes another page of the table `decisions`, and wide rows split those pages often. So the votes of a
- * group are appended here, about a page of them in each row. A decision's own row then has only its id and the vote's
- * place: one number with the bundle's id, the vote's offset in it, and its length.
+ * Decisions often have random ids, so each new row changes another page of the table `decisions`. If the rows held the
+ * votes, those pages would also fill and split often. So votes that arrive together are appended to the table `bundles`,
+ * about a page of them in each row (a "bundle"). A decision's own row then only points to its vote, with a "place":
+ *
+ *     place = bundle's id | offset in the bundle (12 bits) | length (9 bits)
  *
  * A bundle has one ballot, which is also the promise of its decisions. Each vote is its checksum, followed by its value.
  */
@@ -31,12 +32,12 @@ const offsetSql = `(place >> ${lengthBits} & ${2 ** offsetBits - 1})`;
 /** Parts of statements on the table `decisions`. They give null for a row without a place. */
 export const bundleSql = {
   join: `LEFT JOIN bundles ON bundles.id = place >> ${lengthBits + offsetBits}`,
-  /** The text for `bundledVote`. */
+  /** A vote's checksum and value, which `bundledVote` takes apart. */
   entry: `CAST(substr(votes, ${offsetSql} + 1, ${lengthSql}) AS TEXT)`,
   valueBytes: `${lengthSql} - ${checksumLength}`,
 } as const;
 
-/** @throws {DamagedRow} if the checksum differs, as it also does at a wrong place. */
+/** @throws {DamagedRow} if the vote is damaged, or a damaged place has pointed to other bytes. */
 export function bundledVote(subject: Subject, { ballot, isInherited }: Unpacked, entry: string): Vote {
   const stored = { ballot, isInherited, checksum: entry.slice(0, checksumLength) };
   return checkedVote(subject, slot(1), stored, entry.slice(checksumLength));
@@ -49,6 +50,7 @@ export function appendVotes(
   votes: readonly { readonly subject: Subject; readonly vote: Vote }[],
 ): readonly (readonly [Subject, number])[] {
   const places: (readonly [Subject, number])[] = [];
+  // The bundle that is being filled. Its places lack the bundle's id, which is known only after the insert.
   let bundle = { text: "", bytes: 0, places: [] as (readonly [Subject, number])[] };
 
   const store = (): void => {

@@ -1,14 +1,20 @@
 /**
- * The narrow rows of bundled decisions that are not in the table `decisions` yet (SPEC D6). Called by
- * `decision-rows.ts`.
+ * Postpones an acceptor's new rows of the table `decisions`, to write them in sorted order (SPEC D6). Called by
+ * `decision-rows.ts`, for decisions whose vote is already stored in a bundle (`vote-bundles.ts`). Such a row has only the
+ * decision's id (its "subject") and the vote's "place" in the bundle.
  *
- * A row with a random id changes about two pages of that table, and the disk then limits a burst. So each group first
- * appends its ids and places to the table `waiting`, as one row. Once many wait, they enter `decisions` in sorted order,
- * where neighbours share their pages. Each further group moves twice as many rows as it adds, so no step takes long, and
- * a sweep that a restart has interrupted catches up.
+ * The problem: a row with a random id changes about two pages of the table, so the disk limits a burst of votes. Rows in
+ * sorted order share their pages. So each step appends its ids and places to the table `waiting`, as one row. A "sweep"
+ * later copies them to `decisions`, sorted. What an `add` does depends on how many decisions wait:
  *
- * A row of `waiting` is deleted only after all its decisions have rows. After a restart some may have them already, and
- * may have changed since. So a stored row always wins.
+ * | Waiting decisions                           | After it has appended its own, `add` writes           |
+ * | ------------------------------------------- | ----------------------------------------------------- |
+ * | few                                         | nothing                                               |
+ * | `waitingRows` or more, or a sweep has begun | twice as many as it has added, so no step takes long  |
+ * | three times `waitingRows`                   | all                                                   |
+ *
+ * A row of `waiting` is deleted only at the end of its sweep. So after a restart, some of its decisions may have rows
+ * already, which may have changed since. Such a row is never overwritten.
  */
 import type { Subject } from "../../../../src/paxos/messages.ts";
 import { utf8Length } from "../../../../src/support/bytes.ts";
@@ -38,12 +44,13 @@ interface Sweep {
 
 export class WaitingRows {
   readonly #sql: Sql;
+  /** The decisions that wait, each with the place of its vote. */
   readonly #places = new Map<Subject, number>();
   /** The id of the last row of `waiting`, or 0 if it has none. */
   #last = 0;
   /**
-   * The size of the table `waiting`, in decisions. One with a long id counts as several. One that has got its row by a read
-   * still counts, because a start would load it.
+   * How much a restart would have to load from `waiting`, in decisions. One with a long id counts as several. One that
+   * has got its row early counts until its sweep ends, because it stays in `waiting` until then.
    */
   #size = 0;
   #sweep: Sweep | null = null;
@@ -53,8 +60,9 @@ export class WaitingRows {
   }
 
   /**
-   * Finds nothing unless the object has stopped during a burst. 0.16.0 may have left a table that is too large for the
-   * memory. So it is read in pages, and its decisions get their rows whenever it has reached the bound.
+   * Reads the table `waiting` at the object's start. It is empty unless the object has stopped during a burst.
+   * 0.16.0 may have left a table that is too large for the memory. So it is read in pages, and whenever too many
+   * decisions wait, they get their rows.
    * @returns false if a row is damaged.
    */
   load(): boolean {
@@ -63,7 +71,7 @@ export class WaitingRows {
       for (const row of page) {
         const id = numberIn(row, "id");
         const text = String(row["places"]);
-        // The ids have no gaps. After a damaged id, the next page could leave rows out.
+        // `add` numbers the rows without gaps. A gap thus shows a damaged id, after which the next page could skip rows.
         if (row["checksum"] !== checksumOf(text) || (last !== null && id !== last + 1)) return false;
         this.#remember(id, JSON.parse(text) as Places, text);
         last = id;
@@ -73,7 +81,7 @@ export class WaitingRows {
     }
   }
 
-  /** @returns the size of the row. */
+  /** Notes a row of `waiting` in memory. @returns what it adds to `#size`. */
   #remember(id: number, places: Places, text: string): number {
     const size = Math.max(places.length, Math.ceil(utf8Length(text) / limits.decisions.waitingRowBytes));
     for (const [subject, place] of places) this.#places.set(subject, place);
@@ -97,7 +105,7 @@ export class WaitingRows {
     this.#sql.all("INSERT INTO waiting (id, places, checksum) VALUES (?, ?, ?)", id, text, checksumOf(text));
     const size = this.#remember(id, places, text);
 
-    // Each restart and each rollback begins the sweep again, so it might never end.
+    // Each restart and each rollback begins the sweep again. If it never ends for that reason, the table gets full.
     if (this.#isFull) this.writeAll();
     else if (this.#sweep !== null || this.#size >= limits.decisions.waitingRows) this.writeSome(2 * size);
   }
@@ -131,7 +139,7 @@ export class WaitingRows {
     this.#sweep = null;
   }
 
-  /** For a caller that scans the table `decisions`. */
+  /** Gives all decisions their rows. A caller must do that before it scans the table `decisions`. */
   writeAll(): void {
     while (!this.isEmpty) this.writeSome(Infinity);
   }
