@@ -6,10 +6,14 @@
  * the first in the queue, at the time that `CallPacing` chooses. The platform may cancel any request without notice, so
  * another one steps in if the group has not left in time.
  *
- * A group that is a second late probably waits in an object's queue, which further groups would only lengthen. So the
- * lane holds its next group, and more items share it. The hold ends with an answer or a sign of life, when the group is
- * full, or when an item would otherwise miss its deadline. After a late group, the lane sends one group at a time until
- * one is prompt. Otherwise each first second would fill the queue again (SPEC G72).
+ * Under overload, groups wait in the receiver's queue, which further groups would only lengthen. So the lane slows down
+ * (SPEC G72). A group is "taken" once the receiver answers it or shows that it works on it. It is "late" if it is still
+ * not taken after a second.
+ *
+ * - While a group is late, the lane holds the next one back, so that more items share it. The hold ends when the late
+ *   group is taken, when the next one is full, or when an item would otherwise miss its deadline.
+ * - After a late group, the lane sends one group at a time, until one is taken promptly. Otherwise the groups of the
+ *   next second would fill the queue again.
  *
  * Requires the runtime's `handle_cross_request_promise_resolution` (default since 2024-10-14), which resumes each
  * request in its own context.
@@ -96,7 +100,7 @@ export class Lane<Item, Result> {
     if (this.#waiting.length === 0) this.#latestAt = now + limits.gateway.coalescingWaitMs;
     if (until < this.#earliestUntil) {
       this.#earliestUntil = until;
-      // A hold now ends sooner.
+      // If the group is held back, it must now leave sooner. The first request computes that time again.
       wakeRequestsOf(this.#waiting[0]);
     }
     const entry = { item, until, sender: null, groupUntil: Infinity, result: null, wakes: [] };
@@ -118,6 +122,7 @@ export class Lane<Item, Result> {
     let wake = (): void => undefined;
     for (const entry of entries) entry.wakes.push(() => wake());
 
+    // The gateway notes that this client's request waits in a lane, until `leave` is called.
     const leave = context.client && context.memory.clients.enterLane(context.client.request, this.#quickest.ms);
     while (entries.some(({ result }) => result === null)) {
       const now = context.now();
@@ -169,15 +174,16 @@ export class Lane<Item, Result> {
     const usualAt = Math.min(pacedAt, this.#latestAt);
     if (!this.#hasLateGroup(now)) return usualAt;
 
-    // Slow disks or links also make groups late. The items then need the time that the last group took, and a margin.
+    // The cause may be a slow disk or link, and no queue. Waiting then does not help, so the items leave while they still
+    // have the time that the last group took, and a margin.
     const lastChanceAt = this.#earliestUntil - this.#lastTookMs - limits.log.slowMs;
-    // A group whose sender was cancelled wakes nobody at its deadline.
+    // If the late group's sender was cancelled, nothing reports its end. So the hold also ends at the groups' deadline.
     const allEndedAt = latestDeadlineOf([...this.#underWay]) + 1;
     return Math.max(usualAt, Math.min(lastChanceAt, allEndedAt));
   }
 
   #hasLateGroup(now: number): boolean {
-    // The set has its oldest group first.
+    // Only the oldest group that may still be in a queue counts. `#underWay` is sorted by age.
     for (const { sentAt } of this.#underWay) {
       if (sentAt > this.#takenUpTo) return this.#wasLate || now - sentAt >= limits.gateway.lateCallMs;
     }
@@ -232,7 +238,8 @@ export class Lane<Item, Result> {
     const tookMs = now - group.sentAt;
     this.#underWay.delete(group);
     this.#lastTookMs = now < group.until ? tookMs : 0;
-    // The figure rises slowly, so that it follows a new leader, but not a queue.
+
+    // The shortest time rises slowly, so that it follows a leader that has moved away, but not a passing queue.
     const risenMs = this.#quickest.ms + (now - this.#quickest.at) * limits.gateway.quickestRise;
     if (now < group.until) this.#quickest = { ms: Math.min(tookMs, risenMs), at: now };
     this.#pace.callAnswered(now, tookMs, this.#waiting.length);

@@ -11,7 +11,7 @@ import { afterMajority, askAll } from "./ask-all.ts";
 import type { BallotCalls } from "./ballot-calls.ts";
 import type { Finding } from "./known-votes.ts";
 
-/** The decisions of a ballot, each with the value that this gateway proposes. Null only completes earlier proposals. */
+/** The decisions of a ballot, each with the value that this gateway proposes. With null it has none of its own. */
 export type OwnValues = readonly { readonly subject: Subject; readonly own: string | null }[];
 
 /** What has happened in a ballot. */
@@ -69,7 +69,7 @@ export class BallotRun {
       }
     }
 
-    // `early` has the messages for single acceptors (see `ballot-calls.ts`), and `send` those for all.
+    // `send` goes to all acceptors. `early` has values for those that have not promised yet (see `ballot-calls.ts`).
     calls.sendEarly(step.early);
     if (step.send.length > 0) this.#sendToAll(step.send).catch(this.#end.reject);
 
@@ -79,8 +79,8 @@ export class BallotRun {
   }
 
   /**
-   * Whether a new acceptor has refused any request of this gateway since the ballot began. A refusal of a concurrent
-   * request shows the unfinished handover too, so the ballot asks the shared set, and not its own replies.
+   * After a change of regions, a new acceptor refuses requests until the previous acceptors' votes have been copied to
+   * it (the "handover"). A refusal of any request shows that, so this uses the count of the whole gateway.
    */
   get #needsHandover(): boolean {
     return this.#setup.set.handoverRefusals > this.#refusalsAtStart;

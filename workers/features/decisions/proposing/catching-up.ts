@@ -1,9 +1,12 @@
 /**
- * Gives a region the decisions that it has missed (SPEC P10). An acceptor's alarm calls this as an ordinary proposer
- * without a value of its own. So catching up needs no further safety rule, and no leader.
+ * A decision is chosen once a majority has voted, so a region that was down may lack its value. This file gives the
+ * region such values (SPEC P10). The alarm of another region's acceptor calls it (`backlog-worker.ts`).
  *
- * Both phases run again. Resending the chosen vote would be cheaper, but fails at an acceptor with a higher promise,
- * and for inherited votes.
+ * It acts as an ordinary proposer without a value of its own. Phase 1 finds the chosen value, and phase 2 has all
+ * acceptors vote for it again. So catching up needs no further safety rule, and no leader.
+ *
+ * Resending the chosen vote would be cheaper. But that fails at an acceptor that has promised a higher ballot, and for
+ * votes that were copied from an earlier set of acceptors.
  */
 import { lackingIn, mergeDecisions } from "../../../../src/paxos/change/pages.ts";
 import type { Subject } from "../../../../src/paxos/messages.ts";
@@ -22,27 +25,36 @@ export async function catchUp(
   subjects: readonly Subject[],
 ): Promise<readonly Subject[]> {
   const rounds = new Rounds(context, set, Infinity);
-  // While the region is down, this is the only call.
+
+  // The region is asked first. So while it is still down, a try costs only this call.
   const replies = await rounds.ask(region, subjects.map(inquiryOf));
   const answered = subjects.filter((_, at) => replies[at] !== null);
   if (answered.length === 0) return [];
+
+  // While a backup is being restored, a ballot must wait, because the acceptors may still lack its decisions.
   await requireRestored(context, set);
+
   const findings = new Map<Subject, Finding>();
   const listener: Listener = { onFound: (subject, finding) => void findings.set(subject, finding) };
   const isDone = (subject: Subject): boolean => {
     const finding = findings.get(subject);
     return finding !== undefined && (finding.type === "nothing" || rounds.votes.holds(region, subject, finding.ballot));
   };
+
+  // Reading the votes shows which decisions the region really lacks. Only those need a ballot.
   await rounds.read(answered, listener);
   const lacking = answered.filter((subject) => !isDone(subject)).map((subject) => ({ subject, own: null }));
   await rounds.runBallot(lacking, "vote-again", listener);
+
+  // A ballot ends after a majority's votes, and this region's vote may come later.
   await rounds.waitForCalls();
   return answered.filter(isDone);
 }
 
 /**
- * Compares one page of the decisions of two regions.
- * @returns what `region` lacks, and the last decision that was compared: null at the end. Null if one does not answer.
+ * Finds missed decisions that nobody has reported, by comparing one page of two regions' decisions.
+ * @returns null if a region does not answer. Otherwise `subjects` has the decisions that `region` lacks, and `upTo` is
+ * where the next page begins, or null after the last page.
  */
 export async function comparePage(
   context: RequestContext,

@@ -2,8 +2,10 @@
  * Reports decisions that a region has missed. A value is chosen once a majority has voted, so the other acceptors may
  * lack it. The acceptor of another region stores the report, and later gives the region those values (SPEC P10).
  *
- * A report lists ids, because with random ids a range would soon cover all decisions. A gateway that dies before its
- * report leaves a gap, which the next list or backup finds. Closing that gap would cost an alarm for every decision.
+ * A report lists ids, because with random ids a range would soon cover all decisions.
+ *
+ * If a gateway dies before it reports, the region lacks the value until the next list or backup notices that. To
+ * prevent this, an acceptor would have to set an alarm for every decision.
  */
 import type { Ballot } from "../../../../src/paxos/ballot.ts";
 import { incarnationOf } from "../../../../src/paxos/membership.ts";

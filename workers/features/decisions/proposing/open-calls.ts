@@ -12,7 +12,7 @@ export class OpenCalls {
   /** True once an acceptor has answered, but late. Unlike silence, that shows a queue and no outage. */
   hasLateAnswer = false;
   readonly #context: RequestContext;
-  /** For each open call that has seen no answer yet, the function that starts its timeout. */
+  /** The open calls during which no other call was answered yet. Each is the function that starts its timeout. */
   readonly #withoutTimeout = new Set<(answerTookMs: number) => void>();
 
   constructor(context: RequestContext) {

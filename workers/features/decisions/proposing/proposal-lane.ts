@@ -72,7 +72,8 @@ export function sharedLane(context: RequestContext, set: KnownSet | null): Propo
   const current = currentLanes(context).get(context);
   if (current !== null && current.set === set) return current.lane;
 
-  // The first set keeps the lane whose proposals have searched for it, so that later proposals still wait for those.
+  // A new gateway's first proposals enter a lane before the set is known. That lane stays once the set is found, so
+  // that a later proposal for the same decision still waits for them.
   const isFirstSet = current !== null && current.set === null;
   const lane = isFirstSet ? current.lane : new ProposalLane();
   currentLanes(context).set(context, "", { set, lane });

@@ -1,7 +1,12 @@
 /**
- * Keeps cached decisions from outliving their acceptors (SPEC P11). A recovery after a lost majority can lose a
- * decision, which may then get another value. So a gateway trusts its cache only for a short time after a majority has
- * confirmed the set, and a recovery waits as long.
+ * Decides whether a gateway may answer from its cache of decisions (SPEC P11).
+ *
+ * A decision normally never changes. But if a majority of the acceptors loses its data, an operator restarts the
+ * namespace with a new set of acceptors, and restores a backup. A decision that the backup lacks may then get another
+ * value, while a gateway still has the old one.
+ *
+ * So the cache has a lease. A gateway trusts it only for `confirmedMs` after a majority has confirmed that the set is
+ * still in use (`confirmCache`). A recovery waits as long, so that all those leases have ended (`outlastCaches`).
  */
 import { isMajority, setDigest, type AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -23,14 +28,17 @@ function isConfirmed(context: RequestContext, { members, confirmedAt }: KnownSet
 }
 
 /**
- * False if the set's decisions may have been replaced. True also if no object that answers knows of a replacement.
- * A gateway that is cut off waits twice `statusMs` here, so it returns a cached decision after at most 3 s.
- * @throws {Problem} if an acceptor has answered with its tombstone. Otherwise a deletion would look like an outage.
+ * Whether the decisions that were cached under this set may be returned. If no majority confirms the set, the gateway
+ * searches for a replacement. If it finds none, as in an outage, the cache stays in use. Each of these two steps waits
+ * for `statusMs`, so a gateway that is cut off returns a cached decision after at most 3 s.
+ * @throws {Problem} if an acceptor says that the namespace is deleted. Otherwise a deletion would look like an outage.
  */
 export async function confirmCache(context: RequestContext, set: KnownSet): Promise<boolean> {
   if (isConfirmed(context, set) || (await confirm(context, set))) return true;
-  // A later set is known, so the caller reads the decision from there.
+
+  // A set is sealed when the gateway knows its replacement. The caller then reads the decision from there.
   if (set.sealed) return false;
+
   doubtSet(context);
   const latest = await findSet(context, "lookup", context.now() + limits.log.statusMs).catch((error: unknown) => {
     if (error instanceof Problem) return null;
@@ -47,6 +55,8 @@ async function confirm(context: RequestContext, set: KnownSet): Promise<boolean>
   const calls = set.members.map(async ({ region }) => {
     const until = sentAt + limits.log.statusMs;
     const identity = await askIdentity(context, region, { type: "identify" }, until, set.current.plan);
+
+    // `moved` names a later set, and following it seals this one. `enrolled` names the acceptor's own set.
     if (identity?.type === "moved") followSet(context, identity.set);
     if (identity?.type === "enrolled" && setDigest(identity.members) === setDigest(set.members))
       set.confirmedAt.set(region, sentAt);
@@ -56,7 +66,7 @@ async function confirm(context: RequestContext, set: KnownSet): Promise<boolean>
   return promise;
 }
 
-/** When this gateway has finished the restart that began a set. The lost set has confirmed nothing since. */
+/** For a set that replaces a lost one: when this gateway finished that restart. No lease on the lost set began later. */
 const restartedAt = new WeakMap<KnownSet, number>();
 
 export function noteRestart(context: RequestContext, set: AcceptorSet): void {
@@ -66,10 +76,14 @@ export function noteRestart(context: RequestContext, set: AcceptorSet): void {
 /** If the namespace was restarted and waits for its restore, waits until no gateway trusts the lost set any more. */
 export async function outlastCaches(context: RequestContext): Promise<void> {
   const { result } = await read(actingAs(context, system), { type: "linearizable" }, { type: "position" }, "position");
+  // A namespace is closed from its restart until the end of its restore.
   if (!result.isClosed) return;
-  // The restart that this gateway remembers may be an earlier one.
+
+  // The namespace may have been restarted again since this gateway has last seen it, so the set is searched anew.
   doubtSet(context);
   const set = await findSet(context, "lookup", decisionDeadline(context));
+
+  // If another gateway has made the restart, its time is unknown, and the whole wait begins now.
   const since = (set && restartedAt.get(set)) ?? context.now();
   await pause(context, Math.max(0, since + limits.decisions.confirmedMs - context.now()));
 }
