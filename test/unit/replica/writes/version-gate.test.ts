@@ -163,6 +163,17 @@ describe("a command of the newest semantics", () => {
     expect([harness.answer(1), harness.sent.map(({ message }) => message.type)]).toEqual([null, ["forward"]]);
   });
 
+  it("[L10] gives its batch these semantics, also once the log has recorded them", () => {
+    const harness = among(SEMANTICS, SEMANTICS);
+    harness.learn(`[${SEMANTICS},${harness.now},[]]`);
+    harness.takeOver(100);
+
+    harness.now += 1000;
+    harness.sent.length = 0;
+    harness.ask(1, { ...newest, id: requestId("newest") });
+    expect(accepts(harness)).toEqual(isProposed);
+  });
+
   it("[L10] is admitted without a report of a peer, if a peer has forwarded such a command", () => {
     const harness = new ReplicaHarness(undefined, members);
     const commands = [encodeCommand(new Driver().command(newest.operation))];
