@@ -87,16 +87,16 @@ export class CachedList<Item> {
     this.#lastCall = now;
 
     const caller = { needsInstance, earlyRefresh: this.#earlyRefreshOf(transport) };
-    const plan = rules.planCall(this.#state, caller, now.steady);
-    if (plan.refresh === "none") return this.#items;
+    const action = rules.actionFor(this.#state, caller, now.steady);
+    if (action.refresh === "none") return this.#items;
 
     const reading = { lifetime: transport.lifetime, signal };
-    const refresh = this.#joinOrBegin(transport, plan.refresh, reading);
+    const refresh = this.#joinOrBegin(transport, action.refresh, reading);
     // Without `waitUntil`, only the caller's wait keeps a refresh running.
-    if (!plan.waits && refresh.outlastsRequest) return this.#items;
+    if (!action.waits && refresh.outlastsRequest) return this.#items;
 
     const items = await limited(reading, async () => refresh.result);
-    const extraMs = plan.waits && needsInstance ? rules.waitForInstanceMs(this.#state, performance.now()) : 0;
+    const extraMs = action.waits && needsInstance ? rules.waitForInstanceMs(this.#state, performance.now()) : 0;
     if (extraMs === 0) return items;
 
     await awaitEnd(refresh, extraMs, reading);
@@ -143,12 +143,12 @@ export class CachedList<Item> {
 
   /**
    * Looks the items up, and caches them.
-   * @param patienceMs how long a lookup may take before the nearest region's list is good enough.
+   * @param hedgeDelayMs how long a lookup may take before the nearest region's list is good enough.
    */
-  async read(transport: Transport, reading: Reading, patienceMs = rules.lateMs): Promise<List<Item>> {
+  async read(transport: Transport, reading: Reading, hedgeDelayMs = rules.lateMs): Promise<List<Item>> {
     const listAtStart = this.#state.list;
     const sentAt = performance.now();
-    const { list, source } = await this.#find(transport, reading, patienceMs);
+    const { list, source } = await this.#find(transport, reading, hedgeDelayMs);
 
     // Only a linearizable lookup can tell a region that is behind from a restore.
     if (source === "routine" && rules.isBehind(this.#state, list)) {
@@ -180,13 +180,13 @@ export class CachedList<Item> {
   async #find(
     transport: Transport,
     reading: Reading,
-    patienceMs: number,
+    hedgeDelayMs: number,
   ): Promise<Pick<rules.Finding<Item>, "list" | "source">> {
     const send = async (): Promise<List<Item>> => this.#source.lookUp(transport, reading);
     if (reading.index !== undefined) return { list: await send(), source: "change" };
     if (reading.acceptedAgeMs !== undefined) return { list: await send(), source: "routine" };
     if (!rules.mayFallBack(this.#state)) return { list: await send(), source: "exact" };
-    return lookUpOrFallBack(transport, this.#source, reading, patienceMs);
+    return lookUpOrFallBack(transport, this.#source, reading, hedgeDelayMs);
   }
 
   #earlyRefreshOf({ lifetime, waitUntil }: Transport): rules.RefreshKind | "none" {

@@ -1,5 +1,5 @@
 /**
- * The rules of a cached list (SPEC S16, S28, G74), as pure functions of its state and the time. `planCall` says
+ * The rules of a cached list (SPEC S16, S28, G74), as pure functions of its state and the time. `actionFor` says
  * what a call does, and each function `after…` returns the state after one event. `cached-list.ts` sends the lookups
  * and waits. All times are in ms, on the monotonic clock.
  */
@@ -79,14 +79,14 @@ export interface Caller {
   readonly earlyRefresh: RefreshKind | "none";
 }
 
-export interface Plan {
+export interface CallAction {
   /** The refresh that the call begins or joins. */
   readonly refresh: RefreshKind | "none";
   /** Whether the call waits until that refresh has ended or is late. Otherwise it takes the last list. */
   readonly waits: boolean;
 }
 
-export function planCall(state: ListState, caller: Caller, now: number): Plan {
+export function actionFor(state: ListState, caller: Caller, now: number): CallAction {
   switch (freshnessOf(state, now)) {
     case "fresh":
       return { refresh: "none", waits: false };

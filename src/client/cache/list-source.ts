@@ -42,7 +42,7 @@ export async function lookUpOrFallBack<Item>(
   transport: Transport,
   { lookUp }: ListSource<Item>,
   reading: Reading,
-  patienceMs: number,
+  hedgeDelayMs: number,
 ): Promise<FirstList<Item>> {
   const ended = new AbortController();
   const send = async (source: FirstList<Item>["source"]): Promise<FirstList<Item>> => ({
@@ -51,7 +51,7 @@ export async function lookUpOrFallBack<Item>(
   });
 
   const { promise: wanted, resolve: wantFallback } = Promise.withResolvers<void>();
-  const cancel = after(Math.min(patienceMs, transport.timeoutMs / 2), wantFallback);
+  const cancel = after(Math.min(hedgeDelayMs, transport.timeoutMs / 2), wantFallback);
   const race = async (): Promise<FirstList<Item>> => {
     const fallback = wanted.then(async () => send("fallback"));
     const exact = send("exact").catch(async (error: unknown) => {

@@ -3,7 +3,7 @@
  * A slow batch or a late timer starts a series of probes. A probe is a small request, so large batches do not make the
  * leader look slow. Affects liveness only. Upholds L23.
  *
- * The measured wait (L25) adapts to a leader that slows down gradually, so no replica would take over. Followers cannot
+ * The hedge delay (L25) adapts to a leader that slows down gradually, so no replica would take over. Followers cannot
  * judge the leader: they cannot tell its delay from their own, and busy gateways bypass them.
  */
 import type { Instant, Slot } from "../../support/brand.ts";

@@ -6,7 +6,7 @@
 import { logTime, requestId, type Instant, type RequestId } from "../../support/brand.ts";
 import { limits } from "../../support/limits.ts";
 import { randomIdentity, type Random } from "../../support/random.ts";
-import { dueSchedules } from "../../planning/plan.ts";
+import { dueSchedules } from "../../planning/due-schedules.ts";
 import type { Command } from "../../store/shared/command.ts";
 import type { JobCommand } from "../../store/jobs/commands.ts";
 import type { Store } from "../../store/store.ts";

@@ -1,6 +1,7 @@
 /**
  * The due checks of a Checker that wait for a connection. Each result frees a connection, and searching all checks for
- * its successor would take quadratic time. So while many wait, the plan takes the next ones from here. Never reads a clock.
+ * its successor would take quadratic time. So while many wait, the scheduler takes the next ones from here. Never reads
+ * a clock.
  */
 import { limits } from "../../support/limits.ts";
 import { inOrder, type Contender } from "./connections.ts";
@@ -26,7 +27,7 @@ export class Backlog<Entry extends Contender> {
     this.#validUntil = now + limits.services.checkTickMs;
   }
 
-  /** @returns more checks than one step can start, or null if the plan must search all checks again. */
+  /** @returns more checks than one step can start, or null if the scheduler must search all checks again. */
   next(isDue: (entry: Entry) => boolean, now: number): readonly Entry[] | null {
     const quick = this.#quick;
     quick.length = quick.findLastIndex(isDue) + 1;

@@ -98,7 +98,7 @@ it("[J62] a new queue and a new schedule run although the first region fails aft
   await expect.poll(() => runsOf("invoice")).toBeGreaterThan(invoices);
   const digests = runsOf("digest");
   // A replica gives the first region some seconds to answer.
-  await sleep(limits.jobs.plansWaitMs);
+  await sleep(limits.jobs.definitionsWaitMs);
   await expect
     .poll(async () => strict.skip(hourMs).then(() => runsOf("digest")), { interval: 1000 })
     .toBeGreaterThan(digests);

@@ -69,8 +69,8 @@ async function forEachStep(check: (last: Step, steps: readonly Step[]) => void):
   await fc.assert(property, { numRuns: 1_000 });
 }
 
-const planOf = ({ state, callAt }: Step, needsInstance = false): rules.Plan =>
-  rules.planCall(state, { needsInstance, earlyRefresh: "routine" }, callAt);
+const planOf = ({ state, callAt }: Step, needsInstance = false): rules.CallAction =>
+  rules.actionFor(state, { needsInstance, earlyRefresh: "routine" }, callAt);
 
 const isTrouble = ({ happened }: Step): boolean =>
   happened.type === "late" || happened.type === "outage" || (happened.type === "found" && happened.tookMs >= 1_000);
@@ -114,11 +114,11 @@ test("[S16] a list gets a lower revision exactly from the latest linearizable lo
 
 test("[S28] no call waits for a routine refresh, and none begins while the last lookup is in trouble", async () => {
   await forEachStep((last, steps) => {
-    const plan = planOf(last, true);
-    if (plan.refresh !== "routine") return;
+    const action = planOf(last, true);
+    if (action.refresh !== "routine") return;
     const { happened } = steps.findLast((step) => ["found", "late", "outage"].includes(step.happened.type)) ?? last;
 
-    expect({ waits: plan.waits, isStrict: last.state.isStrict, lastLookup: happened.type }).toEqual({
+    expect({ waits: action.waits, isStrict: last.state.isStrict, lastLookup: happened.type }).toEqual({
       waits: false,
       isStrict: false,
       lastLookup: "found",

@@ -39,7 +39,7 @@ export interface RunResult {
   readonly failure: { readonly ms: number; readonly revision?: number | undefined } | null;
 }
 
-type Planned = Stored & { readonly operation: Operation | null };
+type Draft = Stored & { readonly operation: Operation | null };
 
 /** @returns the outcome of each result, in order. @throws {Problem} if no replica answered at all. */
 export async function storeResults(
@@ -51,21 +51,21 @@ export async function storeResults(
     instance === null ? { type: "check", node, check } : { type: "instance", node, instance },
   );
   const answers = await readAll(context, { type: "linearizable" }, queries);
-  const plans = await Promise.all(results.map(async (result, at) => planOf(context, result, answers[at], onlyIf)));
-  const changes = plans.flatMap((plan) =>
-    plan instanceof Problem || plan.operation === null ? [] : [{ operation: plan.operation, problem: hasChanged }],
+  const drafts = await Promise.all(results.map(async (result, at) => draftOf(context, result, answers[at], onlyIf)));
+  const changes = drafts.flatMap((draft) =>
+    draft instanceof Problem || draft.operation === null ? [] : [{ operation: draft.operation, problem: hasChanged }],
   );
   const written = [...(await changeAll(context, changes))];
-  return plans.map((plan, at) => {
-    const result = plan instanceof Problem || plan.operation === null ? undefined : written.shift();
-    if (plan instanceof Problem || result === undefined) return plan;
+  return drafts.map((draft, at) => {
+    const result = draft instanceof Problem || draft.operation === null ? undefined : written.shift();
+    if (draft instanceof Problem || result === undefined) return draft;
     if (result.type === "problem") {
       // A concurrent change prevented the instance's removal. Report what was read; the next run sees that change.
-      return results[at]?.state === null && result.problem.code === "check-not-found" ? plan : result.problem;
+      return results[at]?.state === null && result.problem.code === "check-not-found" ? draft : result.problem;
     }
     const { revision } = result.outcome.type === "txn" ? result.outcome : result;
     // The verdict says that the check is still critical. With this write's revision, the next run reads less history.
-    return { revision, verdict: plan.verdict && { ...plan.verdict, revision } };
+    return { revision, verdict: draft.verdict && { ...draft.verdict, revision } };
   });
 }
 
@@ -78,12 +78,12 @@ const hasChanged = (outcome: Outcome): Problem | null =>
     ? outdated()
     : null;
 
-async function planOf(
+async function draftOf(
   context: RequestContext,
   { node, instance, check, isFor, state, failure }: RunResult,
   answer: ResultReply | Problem | undefined,
   onlyIf: readonly Compare[],
-): Promise<Planned | Problem> {
+): Promise<Draft | Problem> {
   if (answer instanceof Problem) return answer;
   assert(answer?.result.type === "check" || answer?.result.type === "instance", "a read is answered with its result");
   const { result, revision } = answer;

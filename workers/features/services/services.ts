@@ -47,14 +47,14 @@ export type Task =
 
 type TaskOf<Type extends Task["type"]> = Extract<Task, { readonly type: Type }>;
 
-/** What planning has made of a task: the change to send to a replica, or the reason why the task is refused. */
-type Plan = ServiceChange | Problem;
-type PlannedTask = readonly [task: Task, plan: Plan];
+/** The draft for a task: the change to send to a replica, or the reason why the task is refused. */
+type Draft = ServiceChange | Problem;
+type DraftedTask = readonly [task: Task, draft: Draft];
 
 /**
  * Applies all tasks in one message to a replica, if they fit. This is normally one slot of the log.
  *
- * Each attempt reads what is stored, plans a change for each task, and sends the changes. If another client changes an
+ * Each attempt reads what is stored, drafts a change for each task, and sends the changes. If another client changes an
  * instance in between, that task fails, and `changeByReads` gives it to the next attempt.
  * @returns the result of each task, in order. @throws {Problem} if no replica answered at all.
  */
@@ -63,32 +63,38 @@ export async function applyTasks(
   tasks: readonly Task[],
   author?: Author,
 ): Promise<readonly Result[]> {
-  return changeByReads(context, tasks, author, (unfinished, attempt) => planTasks(context, unfinished, attempt));
+  return changeByReads(context, tasks, author, (unfinished, attempt) => draftChanges(context, unfinished, attempt));
 }
 
-/** Plans the tasks kind by kind, so that all tasks of a kind share their reads. @returns each task's plan, in order. */
-async function planTasks(context: RequestContext, tasks: readonly Task[], attempt: number): Promise<readonly Plan[]> {
+/**
+ * Drafts the changes kind by kind, so that all tasks of a kind share their reads. @returns each task's draft, in order.
+ */
+async function draftChanges(
+  context: RequestContext,
+  tasks: readonly Task[],
+  attempt: number,
+): Promise<readonly Draft[]> {
   const toRegister = tasks.filter((task) => task.type === "register");
-  const registrations = withPlans(toRegister, await prepare(context, toRegister.map(asNodeRegistration), attempt));
+  const registrations = withDrafts(toRegister, await prepare(context, toRegister.map(asNodeRegistration), attempt));
 
   // If every task is refused already, the request fails as a whole, and not with the same problem for each task.
-  const refusals = registrations.map(([, plan]) => plan).filter((plan) => plan instanceof Problem);
+  const refusals = registrations.map(([, draft]) => draft).filter((draft) => draft instanceof Problem);
   const [firstRefusal] = refusals;
   if (firstRefusal !== undefined && refusals.length === tasks.length) throw firstRefusal;
 
   const toRemove = tasks.filter((task) => task.type === "deregister");
-  const removals = await planRemovals(context, toRemove, attempt);
+  const removals = await draftRemovals(context, toRemove, attempt);
 
   // A process may not renew an instance that another process has registered since (S15).
   const toRenew = tasks.filter((task) => task.type === "renew");
   const refusalsForOwner = await replacedLately(context, toRenew);
-  const renewals = toRenew.map((task): PlannedTask => [task, refusalsForOwner.get(task) ?? renewalOf(task.ref)]);
+  const renewals = toRenew.map((task): DraftedTask => [task, refusalsForOwner.get(task) ?? renewalOf(task.ref)]);
 
-  const plans = new Map([...registrations, ...removals, ...renewals]);
+  const drafts = new Map([...registrations, ...removals, ...renewals]);
   return tasks.map((task) => {
-    const plan = plans.get(task);
-    assert(plan !== undefined, "every task has a plan");
-    return plan;
+    const draft = drafts.get(task);
+    assert(draft !== undefined, "every task has a draft");
+    return draft;
   });
 }
 
@@ -96,12 +102,12 @@ function asNodeRegistration({ registration }: TaskOf<"register">): NodeRegistrat
   return { node: registration.ref.node, registrations: [registration] };
 }
 
-/** @param plans one for each task, in the same order. */
-function withPlans(tasks: readonly Task[], plans: readonly Plan[]): readonly PlannedTask[] {
+/** @param drafts one for each task, in the same order. */
+function withDrafts(tasks: readonly Task[], drafts: readonly Draft[]): readonly DraftedTask[] {
   return tasks.map((task, at) => {
-    const plan = plans[at];
-    assert(plan !== undefined, "every registration has a plan");
-    return [task, plan];
+    const draft = drafts[at];
+    assert(draft !== undefined, "every registration has a draft");
+    return [task, draft];
   });
 }
 
@@ -126,11 +132,11 @@ const keysPerLease = 2 * limits.services.checksPerInstance;
  * A removal must also delete the instance's entries in the index of check names. They are keys of the instance's lease,
  * so this reads each lease, together with the instance's owner. @throws {Problem} like `read`.
  */
-async function planRemovals(
+async function draftRemovals(
   context: RequestContext,
   tasks: readonly TaskOf<"deregister">[],
   attempt: number,
-): Promise<readonly PlannedTask[]> {
+): Promise<readonly DraftedTask[]> {
   const leaseQueries = tasks.map(({ ref }): Query => ({
     type: "lease",
     lease: keys.instanceLease(ref),
@@ -147,7 +153,7 @@ async function planRemovals(
   const revisions = answers.flatMap((answer) => (answer instanceof Problem ? [] : [answer.revision]));
   const unchangedSince = attempt === lastAttempt ? null : Math.min(...revisions);
 
-  return tasks.map((task, at): PlannedTask => {
+  return tasks.map((task, at): DraftedTask => {
     const refusal = refusalsForOwner.get(task);
     if (refusal !== undefined) return [task, refusal];
 

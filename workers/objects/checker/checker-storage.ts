@@ -5,7 +5,7 @@
  */
 import { migrate, recordFormat, type StoredKind } from "../../../src/support/storage/formats.ts";
 import { hasTable, numberIn, textIn, type Sql } from "../../../src/support/storage/sql.ts";
-import type { StoredProgress } from "../../../src/services/checks/check-plan.ts";
+import type { StoredProgress } from "../../../src/services/checks/check-scheduler.ts";
 import type { Standby } from "../../../src/services/checks/standby.ts";
 import type { ObjectAddress } from "../../adapters/port.ts";
 

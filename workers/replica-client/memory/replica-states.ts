@@ -16,7 +16,7 @@
  */
 import { limits } from "../../../src/support/limits.ts";
 import { Lru } from "../../../src/support/memory/lru.ts";
-import { Patience, patienceMs } from "../../../src/support/timing/patience.ts";
+import { AnswerTimes, hedgeDelayMs } from "../../../src/support/timing/hedge-delay.ts";
 import { memoryPart, type RequestContext } from "../../context.ts";
 import { regionsOf } from "../current-regions.ts";
 import { ByNamespace } from "../../isolate/memory.ts";
@@ -42,7 +42,7 @@ interface ReplicaState {
   /** When the replica last completed a write of this gateway. */
   wroteAt: number;
   /** The recent answer times of small requests, by their kind. */
-  readonly answerTimes: Readonly<Record<Kind, Patience>>;
+  readonly answerTimes: Readonly<Record<Kind, AnswerTimes>>;
   readonly largeCalls: LargeCalls;
 }
 
@@ -55,7 +55,7 @@ const newState = (): ReplicaState => ({
   lateSince: never,
   heardAt: never,
   wroteAt: never,
-  answerTimes: { write: new Patience(), read: new Patience(), local: new Patience() },
+  answerTimes: { write: new AnswerTimes(), read: new AnswerTimes(), local: new AnswerTimes() },
   largeCalls: new LargeCalls(),
 });
 
@@ -181,10 +181,10 @@ export class ReplicaStates {
   measuredWaitMs(region: string, kind: Kind, sentAt: number): number | null {
     const { liveness, answerTimes } = this.#stateOf(region);
     // A replica that probably still hangs gets the shortest wait.
-    if (liveness !== "answering") return patienceMs(0);
+    if (liveness !== "answering") return hedgeDelayMs(0);
 
     const longestMs = answerTimes[kind].longestMs(sentAt);
-    return longestMs === null ? null : patienceMs(longestMs);
+    return longestMs === null ? null : hedgeDelayMs(longestMs);
   }
 
   unansweredBytes(region: string, now: number): number {

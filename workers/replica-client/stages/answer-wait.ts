@@ -20,7 +20,7 @@ import { isWrite } from "../../../src/replica/batches.ts";
 import type { ClientReply, ClientRequest } from "../../../src/replica/messages.ts";
 import { assertNever } from "../../../src/support/assert.ts";
 import { limits } from "../../../src/support/limits.ts";
-import { workMs } from "../../../src/support/timing/patience.ts";
+import { workMs } from "../../../src/support/timing/hedge-delay.ts";
 import type { RequestContext } from "../../context.ts";
 import { replicasOf } from "../current-regions.ts";
 import { replicaStatesOf, type ReplicaStates } from "../memory/replica-states.ts";
@@ -32,7 +32,7 @@ const allowedSilenceMs = limits.gateway.signGapMs + limits.log.slowMs;
 
 /** Which way applies to a request. If it has a `kind`, its answer time is recorded for later requests of that kind. */
 type Expectation =
-  /** Way 1: a small request, whose answer is due after the measured wait. */
+  /** Way 1: a small request, whose answer is due after the hedge delay. */
   | { readonly type: "measured"; readonly kind: Kind }
   /** Way 2, for a small request without a usable measurement. Its answer provides one. */
   | { readonly type: "measuring"; readonly kind: Kind }
@@ -88,7 +88,7 @@ export class AnswerWait {
     // A marked write is a lease renewal that the leader may delay on purpose, to commit it together with others.
     if (!isSmall || isMarkedWrite(this.#context, request)) return { type: "signs-only" };
 
-    // The measured wait is capped at `silenceMaxMs`. If a replica is slower than that, the capped wait would make every
+    // The hedge delay is capped at `silenceMaxMs`. If a replica is slower than that, the capped wait would make every
     // answer late. So signs of life are used instead.
     const waitMs = this.#states.measuredWaitMs(this.#region, kind, this.#sentAt);
     const isUsable = waitMs !== null && waitMs < limits.log.silenceMaxMs;
@@ -99,7 +99,7 @@ export class AnswerWait {
   get needsSigns(): boolean {
     if (this.#expectation.type !== "measured") return true;
     // Without a sign, the lane would take a slow answer for a queue, and hold further requests (G72).
-    return this.#measuredWaitEndsAt(this.#expectation.kind) - this.#sentAt >= limits.gateway.lateCallMs;
+    return this.#hedgeDelayEndsAt(this.#expectation.kind) - this.#sentAt >= limits.gateway.lateCallMs;
   }
 
   // --- what happens during the wait ---
@@ -140,9 +140,9 @@ export class AnswerWait {
     const expectation = this.#expectation;
     switch (expectation.type) {
       case "measured":
-        return this.#measuredWaitEndsAt(expectation.kind) + this.#backlogMs;
+        return this.#hedgeDelayEndsAt(expectation.kind) + this.#backlogMs;
       case "measuring":
-        return this.#dueWithSigns(this.#measuredWaitEndsAt(expectation.kind));
+        return this.#dueWithSigns(this.#hedgeDelayEndsAt(expectation.kind));
       case "signs-only":
         return this.#dueWithSigns(this.#sentAt + allowedSilenceMs);
       default:
@@ -151,7 +151,7 @@ export class AnswerWait {
   }
 
   /** Without a recent measurement, the replica gets the time for one sign of life. */
-  #measuredWaitEndsAt(kind: Kind): number {
+  #hedgeDelayEndsAt(kind: Kind): number {
     const waitMs = this.#states.measuredWaitMs(this.#region, kind, this.#sentAt) ?? allowedSilenceMs;
     return this.#sentAt + waitMs;
   }

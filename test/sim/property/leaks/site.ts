@@ -1,5 +1,5 @@
 /** One namespace behind the real gateway: a store, acceptors for decisions, and the timers that a leader would run. */
-import { dueSchedules } from "../../../../src/planning/plan.ts";
+import { dueSchedules } from "../../../../src/planning/due-schedules.ts";
 import type { JobCommand } from "../../../../src/store/jobs/commands.ts";
 import type { RequestContext } from "../../../../workers/context.ts";
 import { summaryOf, writeSummary } from "../../../../workers/features/backup/summary.ts";

@@ -1,6 +1,7 @@
 /**
- * Counts the cost of one hour of active checks with constant results, by stepping the Checker's plan. The counts in
- * docs/internals/usage.md are these numbers. test/e2e/runtime/checker.test.ts verifies that the object does no more than its plan.
+ * Counts the cost of one hour of active checks with constant results, by stepping the Checker's scheduler. The counts
+ * in docs/internals/usage.md are these numbers. test/e2e/runtime/checker.test.ts verifies that the object does no more
+ * than its scheduler.
  *
  * Not counted here:
  * - Each standby adds one call and one row every 10 s, or fewer if the checks run less often.
@@ -9,7 +10,11 @@
  * - A failed run costs one row and one linearizable read if the check has `deregisterAfter`, and one more call after 250 ms.
  */
 import { expect, it } from "vitest";
-import { CheckPlan, type PlanEvent, type PlanOutcome } from "../../../../src/services/checks/check-plan.ts";
+import {
+  CheckScheduler,
+  type SchedulerEvent,
+  type SchedulerOutcome,
+} from "../../../../src/services/checks/check-scheduler.ts";
 import { agentNode } from "../../../../src/services/keys.ts";
 import type { LocatedCheck, CheckState } from "../../../../src/services/model.ts";
 import { regionName, revision } from "../../../../src/support/brand.ts";
@@ -42,11 +47,11 @@ interface Hour {
 function hourOf(count: number, intervalMs: number, forgets: boolean): Hour {
   const refs = Array.from({ length: count }, (_, n) => refOf(n, intervalMs));
   let [now, alarms, runs, questions, rows, writes] = [1_800_000_000_000, 0, 0, 0, 0, 0];
-  let plan = new CheckPlan(new Map(), 0, now, 50);
+  let scheduler = new CheckScheduler(new Map(), 0, now, 50);
   let known = false;
-  let outcome: PlanOutcome;
-  const step = (event: PlanEvent): void => {
-    outcome = plan.step(event, now);
+  let outcome: SchedulerOutcome;
+  const step = (event: SchedulerEvent): void => {
+    outcome = scheduler.step(event, now);
     rows += outcome.keep.size + (outcome.armedUntil === null ? 0 : 1);
     writes += outcome.report.length;
     const { run, list: look } = outcome;
@@ -64,7 +69,7 @@ function hourOf(count: number, intervalMs: number, forgets: boolean): Hour {
     alarms += 1;
     if (forgets) {
       known = false;
-      plan = new CheckPlan(new Map(), 0, now, 50);
+      scheduler = new CheckScheduler(new Map(), 0, now, 50);
     }
     step({ type: "wake" });
   };

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { httpResult, uncalledState } from "../../../../src/services/checks/check-results.ts";
 import type { CheckDefinition, CheckState, LocatedCheck } from "../../../../src/services/model.ts";
 import { checks } from "../../../support/store/service-examples.ts";
-import { critical, front, passing, placed, Shell, type Http } from "./plan-shell.ts";
+import { critical, front, passing, placed, Shell, type Http } from "./scheduler-shell.ts";
 
 const deregisterAfterMs = 60_000;
 const http: Http = { ...front, deregisterAfterMs };

@@ -1,9 +1,9 @@
 /** How a Checker shares its connections and the requests of an alarm. */
 import { expect, it } from "vitest";
-import type { CheckRun } from "../../../../src/services/checks/check-plan.ts";
+import type { CheckRun } from "../../../../src/services/checks/check-scheduler.ts";
 import { thrownResult, timeoutResult } from "../../../../src/services/checks/check-results.ts";
 import type { CheckState, LocatedCheck } from "../../../../src/services/model.ts";
-import { critical, front, passing, placed, Shell, silent } from "./plan-shell.ts";
+import { critical, front, passing, placed, Shell, silent } from "./scheduler-shell.ts";
 
 const many = (count: number, state: CheckState): readonly LocatedCheck[] =>
   Array.from({ length: count }, (_, at) => placed(front, state, { instance: `i${at}` }));
@@ -39,8 +39,8 @@ it("[S11] targets that are known to hang leave two connections, also after an ev
   const shell = due(many(30, timeoutResult(front)));
   expect(shell.runs).toHaveLength(4);
   shell.now += 20_000;
-  expect(shell.plan.status(shell.now)).toMatchObject({ checks: 30, slow: 30 });
-  expect(shell.plan.status(shell.now)?.lateMs).toBeGreaterThan(20_000);
+  expect(shell.scheduler.status(shell.now)).toMatchObject({ checks: 30, slow: 30 });
+  expect(shell.scheduler.status(shell.now)?.lateMs).toBeGreaterThan(20_000);
 });
 
 it("[S11] a slow target runs while quick ones keep the Checker busy", () => {
@@ -65,8 +65,8 @@ it("[S11] 1,200 targets that answer in 200 ms take 40 s, although none is slow",
     shell.answer(passing);
   }
   expect(shell.now - beganAt).toBe(40_000);
-  expect(shell.plan.status(shell.now)).toMatchObject({ slow: 0 });
-  expect(shell.plan.status(shell.now)?.lateMs).toBeGreaterThan(5_000);
+  expect(shell.scheduler.status(shell.now)).toMatchObject({ slow: 0 });
+  expect(shell.scheduler.status(shell.now)?.lateMs).toBeGreaterThan(5_000);
 });
 
 it("makes no more requests than one alarm may, and continues with an immediate alarm", () => {
@@ -85,7 +85,7 @@ it("lets one chain of redirections end when the requests of an alarm are used up
   const shell = due(many(6, passing), 50);
   let [open, requests] = [shell.runs, 6];
   for (let redirects = 0; redirects < 10; redirects += 1) {
-    open = open.filter((run) => shell.plan.connections.mayRequest(run));
+    open = open.filter((run) => shell.scheduler.connections.mayRequest(run));
     requests += open.length;
   }
   expect(open).toHaveLength(1);

@@ -1,8 +1,8 @@
-/** The Checker's plan when an instance is removed and registered again, with the same check, between two lists. */
+/** The Checker's scheduler when an instance is removed and registered again, with the same check, between two lists. */
 import { beforeEach, expect, it } from "vitest";
-import type { PlanOutcome } from "../../../../src/services/checks/check-plan.ts";
+import type { SchedulerOutcome } from "../../../../src/services/checks/check-scheduler.ts";
 import type { CheckState, LocatedCheck } from "../../../../src/services/model.ts";
-import { critical, front, passing, placed, Shell, silent } from "./plan-shell.ts";
+import { critical, front, passing, placed, Shell, silent } from "./scheduler-shell.ts";
 
 const hourly = { ...front, intervalMs: 3_600_000 };
 const createdAt = (created: number, state: CheckState, check = hourly): LocatedCheck =>
@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 
 /** Announces a registration, and answers the next request for the list. */
-function listAt(revision: number, ref: LocatedCheck): PlanOutcome {
+function listAt(revision: number, ref: LocatedCheck): SchedulerOutcome {
   shell.step({ type: "arm" });
   while (shell.ring().list === null);
   return shell.step({ type: "listed", checks: [ref], revision });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { newStandby, refused, silenceMs, waitFor } from "../../../../src/services/checks/standby.ts";
 import { limits } from "../../../../src/support/limits.ts";
 import { checks } from "../../../support/store/service-examples.ts";
-import { front, passing, placed } from "./plan-shell.ts";
+import { front, passing, placed } from "./scheduler-shell.ts";
 
 it("[S10] leaves the Checker in charge two rounds of its checks to report and to object", () => {
   const slow = placed({ ...front, intervalMs: 60_000 }, passing);

@@ -14,7 +14,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { readVisible } from "../job-records.ts";
 import { change } from "../jobs.ts";
-import { awaitPlans, takeFromCode } from "./plans/requests.ts";
+import { awaitDefinitions, takeFromCode } from "./definitions/requests.ts";
 import { awaitMajorityApplied, read } from "../../../replica-client/reads.ts";
 import { consistencyIn, consistencyParameters } from "../../../replica-client/consistency.ts";
 import {
@@ -333,7 +333,7 @@ const noSchedule = (schedule: string, headers: Readonly<Record<string, string>>)
   new Problem("schedule-not-found", `there is no schedule ${schedule}`, { headers });
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
-  await awaitPlans(context);
+  await awaitDefinitions(context);
   const {
     items: entries,
     next,
@@ -357,7 +357,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { schedule } = params;
-  await awaitPlans(context);
+  await awaitDefinitions(context);
   const count = query.get(nextParameter) ?? previewedTimes;
   const request = { type: "get", key: scheduleKey(schedule) } as const;
   const { result, revision, headers } = await read(context, consistencyIn(query), request, "entry");
@@ -386,7 +386,7 @@ async function set(call: Call<typeof setRoute>): Responds<typeof setRoute> {
   } = call;
   const sent = setCommandIn(schedule, body.value, context.clock());
   const { target } = sent.settings;
-  await awaitPlans(context, target.kind === "run" ? target.name : undefined);
+  await awaitDefinitions(context, target.kind === "run" ? target.name : undefined);
   if (target.kind === "run") await demandSteps(context, workflowKey(target.name));
   const wasDeclared = await takeFromCode(context, schedule);
   const scope = queueScopeOf(context);
@@ -418,7 +418,7 @@ async function remove(call: Call<typeof deleteRoute>): Responds<typeof deleteRou
 
 async function setPaused(call: Call<typeof pauseRoute>, type: "pause" | "resume"): Responds<typeof pauseRoute> {
   const { schedule } = call.params;
-  await awaitPlans(call.context);
+  await awaitDefinitions(call.context);
   if (type === "resume") await demandTarget(call.context, schedule);
   const { headers } = await changeSchedule(call, { type, schedule }, `/${type}`);
   const paused = type === "pause";
@@ -428,7 +428,7 @@ async function setPaused(call: Call<typeof pauseRoute>, type: "pause" | "resume"
 
 async function start(call: Call<typeof startRoute>): Responds<typeof startRoute> {
   const { schedule } = call.params;
-  await awaitPlans(call.context);
+  await awaitDefinitions(call.context);
   await demandTarget(call.context, schedule);
   const { mayCancel } = call.body.value;
   const command = { type: "start", schedule, ...(mayCancel !== undefined && { mayCancel }) } as const;

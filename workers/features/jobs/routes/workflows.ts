@@ -15,7 +15,7 @@ import { Problem } from "../../../http/responses/problems.ts";
 import { route, served, type Call, type Responds, type Served } from "../../../http/routing/routes.ts";
 import { atOneRevision, readVisible, readJobRecords } from "../job-records.ts";
 import { change } from "../jobs.ts";
-import { awaitPlans } from "./plans/requests.ts";
+import { awaitDefinitions } from "./definitions/requests.ts";
 import { defineWorkflow } from "../workflows.ts";
 import { listRuns, runWithKey } from "../runs.ts";
 import { waitOfRun, whyStepsWait } from "../waiting.ts";
@@ -285,7 +285,7 @@ export const noWorkflow = (workflow: string, headers: Readonly<Record<string, st
   );
 
 async function list({ query, context }: Call<typeof listRoute>): Responds<typeof listRoute> {
-  await awaitPlans(context);
+  await awaitDefinitions(context);
   const {
     items: entries,
     next,
@@ -298,7 +298,7 @@ async function list({ query, context }: Call<typeof listRoute>): Responds<typeof
 
 async function show({ params, query, context }: Call<typeof showRoute>): Responds<typeof showRoute> {
   const { workflow } = params;
-  const fault = await awaitPlans(context, workflow);
+  const fault = await awaitDefinitions(context, workflow);
   const keys = [workflowKey(workflow), runCountsKey(workflow)];
   const { entries, revision, headers } = await readJobRecords(context, consistencyIn(query), keys);
   const [stored, counts] = keys.map((key) => entries.get(key));
@@ -345,7 +345,7 @@ async function start({ request, params, body, context }: Call<typeof startRoute>
     ...deadline,
     ...queueScopeOf(context),
   } as const;
-  const fault = await awaitPlans(context, workflow);
+  const fault = await awaitDefinitions(context, workflow);
   const requested = requestPartsOf("POST", `/workflows/${workflow}/runs`, bytes);
   const { answer, headers } = await change(context, request.headers, requested, { type: "run", command }, "run");
   if (answer.forbidden !== undefined) {

@@ -1,7 +1,8 @@
 /**
- * Owns the two parts of a replica that call users' code: the `Pusher`, which delivers jobs, and the `PlanKeeper`, which
- * stores the workflows and schedules that the code declares (its "plans"). Only the replica's Durable Object calls
- * this file. Each outgoing call first waits for a turn, which keeps the invocation within the platform's limits (W2).
+ * Owns the two parts of a replica that call users' code: the `Pusher`, which delivers jobs, and the `DefinitionKeeper`,
+ * which stores the workflows and schedules that the code declares (its "definitions"). Only the replica's Durable
+ * Object calls this file. Each outgoing call first waits for a turn, which keeps the invocation within the platform's
+ * limits (W2).
  */
 import { limits } from "../../../../src/support/limits.ts";
 import type { ClientReply, ClientRequest } from "../../../../src/replica/messages.ts";
@@ -13,10 +14,10 @@ import type { Bindings } from "../../../bindings.ts";
 import { configOf, replicaIdentityOf } from "../../../config.ts";
 import { declarationsOf } from "../../../features/jobs/declarations.ts";
 import { deliver, deliverToHandler } from "../../../features/jobs/push.ts";
-import { regionsBefore } from "../../../features/jobs/routes/plans/changes.ts";
-import { plansOf } from "../../../features/jobs/routes/plans/declared.ts";
+import { regionsBefore } from "../../../features/jobs/routes/definitions/changes.ts";
+import { definitionsOf } from "../../../features/jobs/routes/definitions/declared.ts";
 import { allowedIn } from "../../../features/services/checkers.ts";
-import { PlanKeeper } from "./plan-keeper.ts";
+import { DefinitionKeeper } from "./definition-keeper.ts";
 import { Pusher, type Handlers } from "./pusher.ts";
 import type { ReplicaExecutor, Running } from "../replica-executor.ts";
 
@@ -37,12 +38,12 @@ export interface JobsPlatform {
 export class JobsHost {
   readonly #platform: JobsPlatform;
   /** Exists before the first step, because it must notice every write: any write may come from newer code. */
-  readonly planKeeper: PlanKeeper;
+  readonly definitionKeeper: DefinitionKeeper;
   #pusher: Pusher | null = null;
 
   constructor(platform: JobsPlatform) {
     this.#platform = platform;
-    this.planKeeper = newPlanKeeper(platform);
+    this.definitionKeeper = newDefinitionKeeper(platform);
   }
 
   /** Null until there may be a job to push. */
@@ -56,7 +57,7 @@ export class JobsHost {
       this.#pusher ??= newPusher(this.#platform);
       this.#pusher.reportAndClaim(expectedQueues);
     }
-    if (this.#mayHavePlans()) this.planKeeper.checkIfDue();
+    if (this.#mayHaveDefinitions()) this.definitionKeeper.checkIfDue();
   }
 
   /** A job is pushed to a handler, or to a URL. The store has a timer for the jobs of the second kind. */
@@ -65,7 +66,7 @@ export class JobsHost {
     return sources.length > 0 || running.store.firstTimer("pushTimers") < Infinity;
   }
 
-  #mayHavePlans(): boolean {
+  #mayHaveDefinitions(): boolean {
     const { sources, env, running } = this.#platform;
     if (sources.length > 0) return true;
 
@@ -140,16 +141,17 @@ function handlersOf(platform: JobsPlatform): Handlers {
 }
 
 /**
- * Only one region may write the plans, so that two versions of the code do not overwrite each other. The regions have a
- * fixed order. A later region asks the earlier ones to check the plans, and writes only if none answers (J63).
+ * Only one region may write the definitions, so that two versions of the code do not overwrite each other. The regions
+ * have a fixed order. A later region asks the earlier ones to check the definitions, and writes only if none answers
+ * (J63).
  */
-function newPlanKeeper(platform: JobsPlatform): PlanKeeper {
+function newDefinitionKeeper(platform: JobsPlatform): DefinitionKeeper {
   const { executor, sources, after } = platform;
   const { store, row } = platform.running;
   const { namespace } = row;
   const { invocation } = executor;
 
-  return new PlanKeeper({
+  return new DefinitionKeeper({
     namespace,
     store,
     random: platformRandom,
@@ -159,12 +161,17 @@ function newPlanKeeper(platform: JobsPlatform): PlanKeeper {
     // The other replica calls the handlers' Worker, so this call counts like a call of a handler.
     askToCheck: async (region) => {
       const [transport, hops] = [transportOf(platform, after), await invocation.handlerTurn()];
-      const reply = await transport.call("replica-plans", { namespace, region }, String(hops), limits.jobs.plansWaitMs);
+      const reply = await transport.call(
+        "replica-plans",
+        { namespace, region },
+        String(hops),
+        limits.jobs.definitionsWaitMs,
+      );
       return reply !== null;
     },
-    plans: async () => {
+    definitions: async () => {
       await Promise.all(sources.map(async () => invocation.handlerTurn()));
-      return plansOf(sources, { namespace, after, clock: () => Date.now() });
+      return definitionsOf(sources, { namespace, after, clock: () => Date.now() });
     },
     now: () => Date.now(),
     ask: platform.ask,

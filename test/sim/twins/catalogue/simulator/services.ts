@@ -21,7 +21,7 @@ export const serviceMode: readonly Twin[] = [
     area,
     rule: "S11",
     wrong: "A target that hangs is critical after twice the documented time.",
-    file: "src/services/checks/check-plan.ts",
+    file: "src/services/checks/check-scheduler.ts",
     find: "this.connections.end(run, state);",
     replace:
       "this.connections.end(run, state); entry.nextAt = nextRunAfter(entry.hash, intervalOf(entry.ref), now + slackMs);",

@@ -1,5 +1,5 @@
 /** Sets schedules in a store, and fires them as a replica would. */
-import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { dueSchedules } from "../../../../../src/planning/due-schedules.ts";
 import { readJob } from "../../../../../src/store/jobs/storage/record.ts";
 import type { ScheduleCommand, ScheduleResult } from "../../../../../src/store/jobs/schedules/commands.ts";
 import { scheduleCodec, scheduleKey } from "../../../../../src/store/jobs/schedules/record.ts";

@@ -1,6 +1,6 @@
 /** Tests when schedules start their jobs and runs, also after an outage. */
 import { describe, expect, test } from "vitest";
-import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { dueSchedules } from "../../../../../src/planning/due-schedules.ts";
 import { offsetOf, plannedText } from "../../../../../src/store/jobs/schedules/record.ts";
 import { runOfId } from "../../../../../src/store/jobs/workflows/keys.ts";
 import { loadFrom } from "../../../../support/store/driver.ts";

@@ -1,6 +1,6 @@
 /** Compares a store that has runs and schedules as rows with one that has them as the keys of semantics 7. */
 import { expect, it } from "vitest";
-import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { dueSchedules } from "../../../../../src/planning/due-schedules.ts";
 import { startOf } from "../../../../../src/store/engine/history/events.ts";
 import { ReplacedRows } from "../../../../../src/store/jobs/storage/replaced-rows.ts";
 import { runKey } from "../../../../../src/store/jobs/workflows/keys.ts";

@@ -1,7 +1,7 @@
 /** What an API token may do with queues, workflows and schedules, and that nothing runs with more. */
 import { describe, expect, it } from "vitest";
 import type { Rule } from "../../../../../src/tokens/rules.ts";
-import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { dueSchedules } from "../../../../../src/planning/due-schedules.ts";
 import { decodeCommand, encodeCommand } from "../../../../../src/store/commands/command-codec.ts";
 import { decodeCursor } from "../../../../../workers/http/routing/cursors.ts";
 import { Gateway, rule, type Client } from "../../../../support/gateway/permissions.ts";

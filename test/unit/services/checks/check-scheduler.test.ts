@@ -1,10 +1,10 @@
-/** The Checker's plan, with a manual clock and without network or storage. */
+/** The Checker's scheduler, with a manual clock and without network or storage. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { CheckPlan, nameOfCheck, type CheckRun } from "../../../../src/services/checks/check-plan.ts";
+import { CheckScheduler, nameOfCheck, type CheckRun } from "../../../../src/services/checks/check-scheduler.ts";
 import { hashOf, nextRunAfter } from "../../../../src/services/checks/check-times.ts";
 import type { LocatedCheck } from "../../../../src/services/model.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { critical, front, passing, placed, Shell, silent } from "./plan-shell.ts";
+import { critical, front, passing, placed, Shell, silent } from "./scheduler-shell.ts";
 
 const dueAfter = (name: string, { intervalMs }: typeof front, after: number): number =>
   nextRunAfter(hashOf(name), intervalMs, after);
@@ -16,7 +16,7 @@ beforeEach(() => {
 
 const begun = (...refs: readonly LocatedCheck[]): readonly CheckRun[] => shell.begin(...refs);
 
-/** Starts the plan and continues until one of the checks runs. */
+/** Starts the scheduler and continues until one of the checks runs. */
 const running = (...refs: readonly LocatedCheck[]): readonly CheckRun[] =>
   begun(...refs).length > 0 ? shell.runs : shell.untilRun(...refs);
 
@@ -148,13 +148,13 @@ describe("running", () => {
     expect(shell.step({ type: "ran", run: old, state: critical }).report).toEqual([]);
   });
 
-  it("[S11] plans all checks, however many, and reports those that wait as late", () => {
+  it("[S11] schedules all checks, however many, and reports those that wait as late", () => {
     const many = Array.from({ length: 5_010 }, (_, i) => placed(front, silent, { instance: `i${i}` }));
-    const plan = new CheckPlan(new Map(), 0, shell.now, 50);
-    plan.step({ type: "wake" }, shell.now);
-    plan.step({ type: "listed", checks: many, revision: 1 }, shell.now);
-    expect(plan.status(shell.now)).toMatchObject({ checks: 5_010, lateMs: 0 });
-    expect(plan.status(shell.now + 6_000)).toMatchObject({ lateMs: 6_000 });
+    const scheduler = new CheckScheduler(new Map(), 0, shell.now, 50);
+    scheduler.step({ type: "wake" }, shell.now);
+    scheduler.step({ type: "listed", checks: many, revision: 1 }, shell.now);
+    expect(scheduler.status(shell.now)).toMatchObject({ checks: 5_010, lateMs: 0 });
+    expect(scheduler.status(shell.now + 6_000)).toMatchObject({ lateMs: 6_000 });
   });
 
   it("still wakes up after the clock was set back", () => {

@@ -6,12 +6,12 @@ import {
   keeperAmong,
   markedSchedules,
   regionsBefore,
-} from "../../../../../workers/features/jobs/routes/plans/changes.ts";
-import { plansOf } from "../../../../../workers/features/jobs/routes/plans/declared.ts";
+} from "../../../../../workers/features/jobs/routes/definitions/changes.ts";
+import { definitionsOf } from "../../../../../workers/features/jobs/routes/definitions/declared.ts";
 import { messagesOf } from "../../../../../src/support/text/warnings.ts";
-import { planWarnings } from "../../../../../workers/features/jobs/routes/plans/requests.ts";
-import { PlanKeeper } from "../../../../../workers/objects/replica/jobs/plan-keeper.ts";
-import { dueSchedules } from "../../../../../src/planning/plan.ts";
+import { definitionWarnings } from "../../../../../workers/features/jobs/routes/definitions/requests.ts";
+import { DefinitionKeeper } from "../../../../../workers/objects/replica/jobs/definition-keeper.ts";
+import { dueSchedules } from "../../../../../src/planning/due-schedules.ts";
 import { regions } from "../../../../support/gateway/context.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 import { backUp, newStore, restore } from "../../../store/restore/driver.ts";
@@ -30,7 +30,7 @@ function sourcesOf(code: Code): readonly HandlerSource[] {
 const failed = { type: "failed", failure: "overloaded", outcome: "not-applied", detail: "" } as const;
 
 class App extends Gateway {
-  readonly keepers = new Map<string, PlanKeeper>();
+  readonly keepers = new Map<string, DefinitionKeeper>();
   alarmAt = Infinity;
   writes = 0;
   /** The number of the keepers' write that fails. */
@@ -63,7 +63,7 @@ class App extends Gateway {
   restart(region: string, code: Code): void {
     const { context, driver } = this.store;
     this.codeIn.set(region, code);
-    const keeper = new PlanKeeper({
+    const keeper = new DefinitionKeeper({
       ...context,
       store: driver.store,
       isOwnCode: this.isOwnCode,
@@ -74,7 +74,7 @@ class App extends Gateway {
         await this.keepers.get(other)?.check();
         return this.keepers.has(other);
       },
-      plans: async () => plansOf(sourcesOf(this.codeIn.get(region) ?? null), context),
+      definitions: async () => definitionsOf(sourcesOf(this.codeIn.get(region) ?? null), context),
       alarmAt: (at) => void (this.alarmAt = Math.min(this.alarmAt, at)),
       ask: async (request) => {
         const { revision } = driver.store;
@@ -116,7 +116,7 @@ async function deployed(code: Code): Promise<App> {
   return app;
 }
 
-it("[J62] plans follow a deployment and a rollback, and a started run keeps its steps", async () => {
+it("[J62] definitions follow a deployment and a rollback, and a started run keeps its steps", async () => {
   const app = await deployed(older);
   const start = async (): Promise<string> =>
     `GET /runs/${String((await app.root.must("POST /workflows/order/runs", {}))["id"])}`;
@@ -144,9 +144,9 @@ const unusual = {
   },
 };
 
-it.each([newer, unusual])("[J62] deploying the same plans writes nothing: %#", async (code) => {
+it.each([newer, unusual])("[J62] deploying the same definitions writes nothing: %#", async (code) => {
   const app = await deployed(code);
-  expect(await planWarnings(app.root.context)).toEqual([]);
+  expect(await definitionWarnings(app.root.context)).toEqual([]);
   const { writes } = app;
   await app.deploy(code).step();
   expect(app.writes).toBe(writes);
@@ -159,7 +159,7 @@ it("[J62] a paused schedule stays paused through a change, its removal and a rol
   expect(await app.root.must("GET /schedules/old")).toMatchObject({ paused: true, zone: daily.zone });
 });
 
-it("[J62] plans that the API has stored are never removed", async () => {
+it("[J62] definitions that the API has stored are never removed", async () => {
   const app = await deployed(older);
   await app.root.must("PUT /workflows/own", workflowOf("a"));
   expect(await app.root.must("PUT /schedules/own", daily)).not.toHaveProperty("warning");
@@ -203,7 +203,7 @@ it("[J62] a replica asks its own Worker again only after a hot update", async ()
   expect(await app.schedules()).toEqual(["new"]);
 });
 
-it("[J62] a replica whose store may be outdated changes no plan", async () => {
+it("[J62] a replica whose store may be outdated changes no definition", async () => {
   const app = await deployed(older);
   app.canRead = false;
   expect(await app.deploy(newer).schedules()).toEqual(["old"]);
@@ -236,7 +236,7 @@ it.each([1, 2, 3, 4, 5])(
       [app.failing, app.alarmAt] = [app.writes + at, Infinity];
       await app.deploy(newer).step();
       expect(app.writes).toBeGreaterThanOrEqual(app.failing);
-      expect(app.alarmAt).toBeLessThanOrEqual(app.store.now + limits.jobs.plansRetryMs);
+      expect(app.alarmAt).toBeLessThanOrEqual(app.store.now + limits.jobs.definitionsRetryMs);
       expect(await app.deploy(code).schedules()).toEqual(expected);
     }
   },
@@ -249,7 +249,7 @@ it("[J62] an idle namespace wakes in time to remove a schedule, and then sets no
     app.store.do({ type: "jobs", command: { type: "schedule", command } });
   app.alarmAt = Infinity;
   await app.deploy(older).step();
-  expect(app.alarmAt).toBe(store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs);
+  expect(app.alarmAt).toBe(store.firstTimer("scheduleTimers") - limits.jobs.definitionsAheadMs);
   app.store.skip(app.alarmAt - app.store.now);
   await app.deploy({}).step();
   app.alarmAt = Infinity;
@@ -300,7 +300,7 @@ async function passUntil(app: App, end: number): Promise<void> {
       store.do({ type: "jobs", command: { type: "schedule", command } });
     if (store.now >= end) return;
     const dueAt = store.driver.store.firstTimer("scheduleTimers");
-    const next = [dueAt - limits.jobs.plansAheadMs, dueAt].find((at) => at > store.now) ?? store.now;
+    const next = [dueAt - limits.jobs.definitionsAheadMs, dueAt].find((at) => at > store.now) ?? store.now;
     store.skip(Math.max(0, Math.min(end, next) - store.now));
   }
 }
@@ -347,7 +347,7 @@ it("[J62] a namespace comes to rest although the store does not take a declared 
   expect(app.alarmAt).toBe(Infinity);
 });
 
-it("[J62] an empty namespace gets its plans with its first write, and Synod's own get none", async () => {
+it("[J62] an empty namespace gets its definitions with its first write, and Synod's own get none", async () => {
   const app = new App().deploy(older);
   await app.step();
   expect(app.writes).toBe(0);
@@ -355,7 +355,7 @@ it("[J62] an empty namespace gets its plans with its first write, and Synod's ow
   await app.step();
   expect(app.writes).toBe(3);
   for (const namespace of ["_system", "synod-doctor-2"])
-    expect((await plansOf(sourcesOf(older), { ...app.context, namespace })).schedules.size).toBe(0);
+    expect((await definitionsOf(sourcesOf(older), { ...app.context, namespace })).schedules.size).toBe(0);
 });
 
 it.each(regions)("[J63] two versions side by side do not write in turns, with the new one in %s", async (region) => {
@@ -385,7 +385,7 @@ it.each([
   expect([new Set(writes).size, await app.schedules()]).toEqual([1, [schedule]]);
 });
 
-it("[J63] a replica that has kept the old code does not undo the new plans when enam fails", async () => {
+it("[J63] a replica that has kept the old code does not undo the new definitions when enam fails", async () => {
   const app = await deployed(older);
   await app.step();
   app.restart("enam", newer);
@@ -449,8 +449,8 @@ it.each([
   const app = await deployed(older);
   expect(await app.deploy({ schedules: { old, other: daily } }).schedules()).toEqual(["old", "other"]);
   const message: unknown = expect.stringContaining(`Jobs declares schedules.old, which Synod cannot store: ${why}`);
-  expect(await planWarnings(app.root.context)).toMatchObject([{ message, severity: "critical" }]);
-  const forMonitor = await planWarnings(app.token(rule("store", "read")).context);
+  expect(await definitionWarnings(app.root.context)).toMatchObject([{ message, severity: "critical" }]);
+  const forMonitor = await definitionWarnings(app.token(rule("store", "read")).context);
   expect(forMonitor).toMatchObject([{ severity: "critical" }]);
   expect(JSON.stringify(forMonitor)).not.toContain("schedules.old");
   await app.step();
@@ -463,7 +463,9 @@ it("[J108] a declared schedule that replaces runs with a clean-up must say wheth
   const app = await deployed({ workflows, schedules: { open, decided: { ...open, cleanUp: false } } });
 
   expect(await app.schedules()).toEqual(["decided"]);
-  expect(messagesOf(await planWarnings(app.root.context))).toEqual([expect.stringMatching(/open.* Add cleanUp: true/)]);
+  expect(messagesOf(await definitionWarnings(app.root.context))).toEqual([
+    expect.stringMatching(/open.* Add cleanUp: true/),
+  ]);
 });
 
 it("[J65] the start of a wrong workflow names the place", async () => {
@@ -484,15 +486,15 @@ it("[J65] a workflow that is too large for the log is refused", async () => {
     ]),
   );
   const app = await deployed({ workflows: { large: { steps } } });
-  expect(messagesOf(await planWarnings(app.root.context))).toEqual([
+  expect(messagesOf(await definitionWarnings(app.root.context))).toEqual([
     expect.stringContaining("its steps have more than"),
   ]);
 });
 
-it("[J65] the status names the field of a plan that JSON cannot hold", async () => {
+it("[J65] the status names the field of a definition that JSON cannot hold", async () => {
   const fault = 'JSON cannot hold a Set in "job.data": pass [...set]';
   const app = new App().deploy({ schedules: { report: fault } });
-  expect(messagesOf(await planWarnings(app.root.context))).toEqual([
+  expect(messagesOf(await definitionWarnings(app.root.context))).toEqual([
     expect.stringContaining(`which Synod cannot store: ${fault}`),
   ]);
 });

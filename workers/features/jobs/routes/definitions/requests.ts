@@ -1,6 +1,7 @@
 /**
  * The gateway's part in declared workflows and schedules. Requests about them wait until the replica that keeps them
- * (`objects/replica/jobs/plan-keeper.ts`) has stored them (SPEC J64). A gateway never replaces a plan, because its code may be old.
+ * (`objects/replica/jobs/definition-keeper.ts`) has stored them (SPEC J64). A gateway never replaces a definition,
+ * because its code may be old.
  */
 import type { Consistency } from "../../../../../src/replica/messages.ts";
 import { workflowKey } from "../../../../../src/store/jobs/workflows/keys.ts";
@@ -21,18 +22,18 @@ import { read } from "../../../../replica-client/reads.ts";
 import { writeAs } from "../../../../replica-client/writes.ts";
 import { ByNamespace } from "../../../../isolate/memory.ts";
 import { define, holdsWorkflow, keeperAmong, markKey, unmark } from "./changes.ts";
-import { faultsOf, plansOf } from "./declared.ts";
+import { faultsOf, definitionsOf } from "./declared.ts";
 
-/** A wait for declared plans, which further requests share until `until`. */
+/** A wait for declared definitions, which further requests share until `until`. */
 interface SharedWait {
   readonly until: number;
   readonly work: Promise<string | undefined>;
 }
 
-/** By workflow. The wait for all plans has the name "". */
+/** By workflow. The wait for all definitions has the name "". */
 const recentWaitsOf = memoryPart(() => new ByNamespace<SharedWait>());
 
-/** The plans come from the code, so the request's API token needs no permission to store them. */
+/** The definitions come from the code, so the request's API token needs no permission to store them. */
 const asSynod = (context: RequestContext): RequestContext => actingAs({ ...context, client: undefined }, system);
 
 const local = { type: "local", maxAgeMs: null } as const;
@@ -45,10 +46,12 @@ const send = async (context: RequestContext, operation: Operation, type: "jobs" 
   writeAs(context, { identity: freshIdentity(context.random), guard: null, operation }, type);
 
 /**
- * Waits until the declared plans are stored, as far as that is possible now. Requests share the work for a few seconds.
- * @param workflow the only plan that the request needs. @returns what is wrong with the declaration of that workflow.
+ * Waits until the declared definitions are stored, as far as that is possible now. Requests share the work for a few
+ * seconds.
+ * @param workflow the only definition that the request needs. @returns what is wrong with the declaration of that
+ * workflow.
  */
-export async function awaitPlans(context: RequestContext, workflow = ""): Promise<string | undefined> {
+export async function awaitDefinitions(context: RequestContext, workflow = ""): Promise<string | undefined> {
   if (context.handlerSources().length === 0) return undefined;
   const waits = recentWaitsOf(context);
   const known = waits.get(context, workflow);
@@ -69,26 +72,27 @@ export async function awaitPlans(context: RequestContext, workflow = ""): Promis
 
 async function askKeeper(context: RequestContext): Promise<void> {
   const address = context.address(keeperAmong(regionsOf(context)));
-  await context.transport.call("replica-plans", address, "", limits.jobs.plansWaitMs);
+  await context.transport.call("replica-plans", address, "", limits.jobs.definitionsWaitMs);
 }
 
 async function storeAll(context: RequestContext): Promise<undefined> {
   const query = { type: "list", prefix: declaredSchedulesPrefix, after: null, limit: 1, revision: null } as const;
-  const [plans, marks] = await Promise.all([
-    plansOf(context.handlerSources(), context),
+  const [definitions, marks] = await Promise.all([
+    definitionsOf(context.handlerSources(), context),
     read(context, local, query, "page"),
   ]);
-  if (plans.workflows.size + plans.schedules.size + marks.result.entries.length > 0) await askKeeper(context);
+  if (definitions.workflows.size + definitions.schedules.size + marks.result.entries.length > 0)
+    await askKeeper(context);
 }
 
 async function storeOne(context: RequestContext, workflow: string): Promise<string | undefined> {
-  const plan = (await plansOf(context.handlerSources(), context)).workflows.get(workflow);
-  if (typeof plan !== "object") return plan;
+  const definition = (await definitionsOf(context.handlerSources(), context)).workflows.get(workflow);
+  if (typeof definition !== "object") return definition;
   const entry = await entryAt(context, workflowKey(workflow), local);
-  if (!holdsWorkflow(entry, plan)) await askKeeper(context);
+  if (!holdsWorkflow(entry, definition)) await askKeeper(context);
   // The keeper may be unreachable, or still run the previous version.
   const isMissing = (entry ?? (await entryAt(context, workflowKey(workflow), linearizable))) === null;
-  if (isMissing) await send(context, define(workflow, plan), "jobs");
+  if (isMissing) await send(context, define(workflow, definition), "jobs");
   return undefined;
 }
 
@@ -103,10 +107,13 @@ export async function takeFromCode(context: RequestContext, schedule: string): P
   return true;
 }
 
-/** J65: the wrong declarations. They are critical, because the stored plan goes on, and edits of the code have no effect. */
-export async function planWarnings(context: RequestContext): Promise<readonly Warning[]> {
+/**
+ * J65: the wrong declarations. They are critical, because the stored definition goes on, and edits of the code have no
+ * effect.
+ */
+export async function definitionWarnings(context: RequestContext): Promise<readonly Warning[]> {
   if (context.handlerSources().length === 0) return [];
-  const faults = faultsOf(await plansOf(context.handlerSources(), context));
+  const faults = faultsOf(await definitionsOf(context.handlerSources(), context));
   // A monitor's token often may not read the names of workflows, but must still get the alarm.
   const hidden = "a Worker declares a workflow or schedule that Synod cannot store: a token with jobs:read sees which";
   const messages = faults.length === 0 || may(context, onAll("jobs:read")) ? faults : [hidden];

@@ -1,5 +1,5 @@
 /**
- * Makes a namespace's stored workflows and schedules, its "plans", follow the deployed code (SPEC J62). Each check
+ * Makes a namespace's stored workflows and schedules, its definitions, follow the deployed code (SPEC J62). Each check
  * compares the store with the code, and so also finishes an interrupted one. Only the first replica that answers, in a
  * fixed order of the regions, writes. An object runs one version at a time, so two versions cannot overwrite each other
  * in turns (J63).
@@ -11,29 +11,29 @@ import type { Operation } from "../../../../src/store/shared/command.ts";
 import type { Store } from "../../../../src/store/store.ts";
 import { sameValue } from "../../../../src/support/json/json-equal.ts";
 import { limits } from "../../../../src/support/limits.ts";
-import { markedSchedules, markKey, planChanges } from "../../../features/jobs/routes/plans/changes.ts";
-import { faultsOf, type Plans } from "../../../features/jobs/routes/plans/declared.ts";
+import { markedSchedules, markKey, definitionChanges } from "../../../features/jobs/routes/definitions/changes.ts";
+import { faultsOf, type Definitions } from "../../../features/jobs/routes/definitions/declared.ts";
 import { freshIdentity } from "../../../http/identity.ts";
 import type { PushPlatform } from "./pusher.ts";
 
 export interface KeeperPlatform extends Pick<PushPlatform, "namespace" | "random" | "now" | "ask" | "afterwards"> {
   readonly store: Pick<Store, "get" | "list" | "firstTimer" | "revision">;
-  /** True if the plans come only from the replica's own Worker, so that they change only with `codeVersion`. */
+  /** True if the definitions come only from the replica's own Worker, so that they change only with `codeVersion`. */
   readonly isOwnCode: boolean;
   readonly codeVersion: () => number;
   /** The regions that come before this one in the order of J63. Null if this replica does not serve the namespace. */
   earlierRegions(): readonly string[] | null;
   /** Asks that region's replica for a check. @returns true if it has answered. */
   askToCheck(region: string): Promise<boolean>;
-  plans(): Promise<Plans>;
+  definitions(): Promise<Definitions>;
   /** Sets the durable alarm, unless an earlier one is set. */
   alarmAt(at: number): void;
 }
 
-export class PlanKeeper {
+export class DefinitionKeeper {
   readonly #platform: KeeperPlatform;
-  /** The plans of the code at the last reading, and the version of that code. */
-  #plans: Plans | null = null;
+  /** The definitions of the code at the last reading, and the version of that code. */
+  #definitions: Definitions | null = null;
   #readVersion = 0;
 
   #checking: Promise<void> | null = null;
@@ -70,7 +70,7 @@ export class PlanKeeper {
     this.#newCodeAt = this.#platform.now() + limits.jobs.codeUpdateMs;
   }
 
-  /** For a request. In the first region, it settles when the plans are stored, or that has failed. */
+  /** For a request. In the first region, it settles when the definitions are stored, or that has failed. */
   async check(): Promise<void> {
     this.noteUse();
     if (!this.#isFirst) return this.checkIfDue();
@@ -93,11 +93,11 @@ export class PlanKeeper {
   #setAlarm(): void {
     const platform = this.#platform;
     if (this.#newCodeAt > platform.now()) platform.alarmAt(this.#newCodeAt);
-    if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.plansRetryMs);
+    if (this.#isBehind) platform.alarmAt(platform.now() + limits.jobs.definitionsRetryMs);
 
     if (!this.#isFirst) return;
     // Without this alarm, a schedule that has left the code would fire once more.
-    const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.plansAheadMs;
+    const earlyAt = platform.store.firstTimer("scheduleTimers") - limits.jobs.definitionsAheadMs;
     if (earlyAt <= platform.now() || earlyAt === Infinity) return;
     this.#hasSchedules ??= markedSchedules(platform.store).size > 0;
     if (this.#hasSchedules) platform.alarmAt(earlyAt);
@@ -105,12 +105,12 @@ export class PlanKeeper {
 
   async #compareAndWrite(): Promise<void> {
     const platform = this.#platform;
-    const plans = await this.#readPlans();
-    if (plans.schedules.size > 0) this.#hasSchedules = true;
+    const definitions = await this.#readDefinitions();
+    if (definitions.schedules.size > 0) this.#hasSchedules = true;
 
     // If an earlier region answers, the writes are left to it (J63).
     const earlier = platform.earlierRegions();
-    const differs = earlier !== null && planChanges(platform.store, plans).flat().length > 0;
+    const differs = earlier !== null && definitionChanges(platform.store, definitions).flat().length > 0;
     this.#isBehind = differs && !(await this.#anyAnswers(earlier));
     if (!this.#isBehind) return;
     this.#setAlarm();
@@ -119,7 +119,7 @@ export class PlanKeeper {
     const query = { type: "get", key: markKey("") } as const;
     const reply = await platform.ask({ type: "read", consistency: { type: "linearizable" }, query });
     if (reply.type !== "result" || !sameValue(platform.earlierRegions(), earlier)) return;
-    for (const group of planChanges(platform.store, plans)) {
+    for (const group of definitionChanges(platform.store, definitions)) {
       const applied = await Promise.all(group.map(async (operation) => this.#write(operation)));
       if (applied.includes(false)) return;
     }
@@ -132,16 +132,17 @@ export class PlanKeeper {
     return false;
   }
 
-  async #readPlans(): Promise<Plans> {
-    const previous = this.#plans;
+  async #readDefinitions(): Promise<Definitions> {
+    const previous = this.#definitions;
     const version = this.#platform.codeVersion();
     if (previous?.isComplete === true && this.#platform.isOwnCode && version === this.#readVersion) return previous;
 
     this.#readVersion = version;
     const loggedFaults = previous === null ? [] : faultsOf(previous);
-    this.#plans = await this.#platform.plans();
-    for (const fault of faultsOf(this.#plans)) if (this.#isFirst && !loggedFaults.includes(fault)) this.#log(fault);
-    return this.#plans;
+    this.#definitions = await this.#platform.definitions();
+    for (const fault of faultsOf(this.#definitions))
+      if (this.#isFirst && !loggedFaults.includes(fault)) this.#log(fault);
+    return this.#definitions;
   }
 
   /** @returns true if the operation was applied. */

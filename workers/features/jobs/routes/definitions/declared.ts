@@ -1,6 +1,6 @@
 /**
- * The plans that Workers declare: their workflows and schedules. They are validated here and not in `jobs()`, so that a
- * wrong plan stops neither its Worker nor another plan (SPEC J65).
+ * The definitions that Workers declare: their workflows and schedules. They are validated here and not in `jobs()`, so
+ * that a wrong definition stops neither its Worker nor another definition (SPEC J65).
  */
 import type * as v from "valibot";
 import type { ScheduleCommand } from "../../../../../src/store/jobs/schedules/commands.ts";
@@ -17,42 +17,42 @@ import { declaredBy } from "../../declarations.ts";
 import { scheduleSchema, setCommandIn, undecidedText } from "../schedule-json.ts";
 import { workflowIn, workflowSchema } from "../workflow-json.ts";
 
-export interface Plans {
-  /** A wrong declaration has a message in place of its plan. */
+export interface Definitions {
+  /** A wrong declaration has a message in place of its definition. */
   readonly workflows: ReadonlyMap<string, Workflow | string>;
   readonly schedules: ReadonlyMap<string, Extract<ScheduleCommand, { readonly type: "set" }> | string>;
-  /** False if a Worker has not answered. Its plans are then missing. */
+  /** False if a Worker has not answered. Its definitions are then missing. */
   readonly isComplete: boolean;
 }
 
-export const faultsOf = ({ workflows, schedules }: Plans): readonly string[] =>
-  [...workflows.values(), ...schedules.values()].filter((plan) => typeof plan === "string");
+export const faultsOf = ({ workflows, schedules }: Definitions): readonly string[] =>
+  [...workflows.values(), ...schedules.values()].filter((definition) => typeof definition === "string");
 
-/** Asks each Worker for its plans in a namespace. If two declare a name, the first one gets it. Never throws. */
-export async function plansOf(
+/** Asks each Worker for its definitions in a namespace. If two declare a name, the first one gets it. Never throws. */
+export async function definitionsOf(
   sources: readonly HandlerSource[],
   { namespace, after, clock }: Pick<RequestContext, "namespace" | "after" | "clock">,
-): Promise<Plans> {
+): Promise<Definitions> {
   // The pattern `*` must not start schedules in Synod's own namespaces.
   const asked = namespace === systemNamespace || isDoctorNamespace(namespace) ? [] : sources;
   const answers = await Promise.all(asked.map(async (source) => declaredBy(source, namespace, after, (all) => all)));
-  const validated = <Sent, Plan>(
+  const validated = <Sent, Definition>(
     kind: "workflows" | "schedules",
     schema: v.GenericSchema<unknown, Sent>,
-    convert: (sent: Sent, name: string) => Plan,
-  ): ReadonlyMap<string, Plan | string> => {
-    const plans = new Map<string, Plan | string>();
+    convert: (sent: Sent, name: string) => Definition,
+  ): ReadonlyMap<string, Definition | string> => {
+    const definitions = new Map<string, Definition | string>();
     for (const [at, source] of asked.entries()) {
       for (const [name, sent] of Object.entries(answers[at]?.[kind] ?? {})) {
         try {
-          if (!plans.has(name)) plans.set(name, convert(parsed(schema, name, sent), name));
+          if (!definitions.has(name)) definitions.set(name, convert(parsed(schema, name, sent), name));
         } catch (error) {
           const why = (error instanceof Error ? error.message : String(error)).replace(/^the body: /, "");
-          plans.set(name, `${source.name} declares ${kind}.${name}, which Synod cannot store: ${why}`);
+          definitions.set(name, `${source.name} declares ${kind}.${name}, which Synod cannot store: ${why}`);
         }
       }
     }
-    return plans;
+    return definitions;
   };
   const workflows = validated("workflows", workflowSchema, (sent) => {
     const [workflow, atMost] = [workflowIn(sent), limits.requests.smallValueBytes];
@@ -75,7 +75,7 @@ export async function plansOf(
 
 function parsed<Sent>(schema: v.GenericSchema<unknown, Sent>, name: string, sent: unknown): Sent {
   if (!isQueueName(name)) throw new Error('a name consists of letters, digits, "_", "." and "-"');
-  // `jobs()` sends this text in place of a plan that JSON cannot hold.
+  // `jobs()` sends this text in place of a definition that JSON cannot hold.
   if (typeof sent === "string") throw new Error(sent);
   if (typeof sent !== "object" || sent === null) throw new Error("it must be an object that has only JSON values");
   const found = readBy(schema, sent);

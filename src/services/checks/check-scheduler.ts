@@ -1,6 +1,6 @@
 /**
- * Schedule of a Checker, the Durable Object that runs a region's health checks: decides when to read the list of
- * checks, which checks to run, and which results to report. Each check waits, runs and reports in turn. The plan
+ * Scheduler of a Checker, the Durable Object that runs a region's health checks: decides when to read the list of
+ * checks, which checks to run, and which results to report. Each check waits, runs and reports in turn. The scheduler
  * removes nothing: it reports failed runs, and a command in the replicated log decides whether an instance is removed
  * (SPEC S7). `workers/objects/checker/checker-executor.ts` passes events in and carries out the outcome. Never reads a clock.
  * The object may lose its memory between two alarms, so `StoredProgress` holds what must survive that.
@@ -30,7 +30,7 @@ export interface StoredProgress {
   readonly failure?: CheckFailure;
 }
 
-export interface PlannedCheck extends Contender {
+export interface ScheduledCheck extends Contender {
   /** The key of the check among all checks of the region. */
   readonly name: string;
   /** The hash of the name, kept because every step needs it for all checks. */
@@ -46,17 +46,17 @@ export interface PlannedCheck extends Contender {
   writtenAt: number;
 }
 
-export type CheckRun = Run<PlannedCheck>;
+export type CheckRun = Run<ScheduledCheck>;
 
 export interface RunReport {
-  readonly entry: PlannedCheck;
+  readonly entry: ScheduledCheck;
   /** The state to write. Null: the stored one stays. */
   readonly state: CheckState | null;
   /** The failure so far, if the run has failed and may lead to the instance's removal. The first has revision 0. */
   readonly failure: Omit<CheckFailure, "at"> | null;
 }
 
-export type PlanEvent =
+export type SchedulerEvent =
   /** A check is about to be registered. The Checker must find it, although it is not stored yet. */
   | { readonly type: "arm" }
   | { readonly type: "wake" }
@@ -71,7 +71,7 @@ export type PlanEvent =
   | { readonly type: "reported"; readonly report: RunReport; readonly stored: Stored | null };
 
 /** The effects of one step. The Checker executes them in the order of the fields. */
-export interface PlanOutcome {
+export interface SchedulerOutcome {
   /** Progress to store, by name; null deletes it. Must be durable before anything else is done. */
   readonly keep: ReadonlyMap<string, StoredProgress | null>;
   /** Until when to look for a check that is about to be registered. Null: unchanged. 0: no such check is expected. */
@@ -91,16 +91,16 @@ const slackMs = 50;
 export const nameOfCheck = ({ node, service, instance, view }: LocatedCheck): string =>
   [node.toLowerCase(), service ?? "", instance ?? "", view.definition.check].join("\0");
 
-export class CheckPlan {
-  readonly connections: Connections<PlannedCheck>;
+export class CheckScheduler {
+  readonly connections: Connections<ScheduledCheck>;
   /** Null until the first list arrives. */
-  #entries: Map<string, PlannedCheck> | null = null;
+  #entries: Map<string, ScheduledCheck> | null = null;
   readonly #kept: Map<string, StoredProgress>;
   #armedUntil: number;
   /** The time of the alarm that started the object. Runs that were due then, or one tick earlier, are still to be made. */
   readonly #since: number;
   #now = -Infinity;
-  #listing: PlanOutcome["list"] = null;
+  #listing: SchedulerOutcome["list"] = null;
   /** When the next list is due. */
   #listAt = Infinity;
   #listedAt = -Infinity;
@@ -108,7 +108,7 @@ export class CheckPlan {
   #listDelayMs: number = limits.services.checkLookMs;
   /** True after an empty linearizable list that was read when no new check was expected (see `arm`). */
   #isDone = false;
-  #backlog: Backlog<PlannedCheck> | null = null;
+  #backlog: Backlog<ScheduledCheck> | null = null;
   /** When the next check is due. A step that takes its checks from the backlog keeps this time. */
   #nextRunAt: number | null = null;
   // These two fields collect the effects of the current step.
@@ -137,7 +137,7 @@ export class CheckPlan {
     return { checks: entries.length, slow, lateMs };
   }
 
-  step(event: PlanEvent, now: number): PlanOutcome {
+  step(event: SchedulerEvent, now: number): SchedulerOutcome {
     const [armedUntil, listing] = [this.#armedUntil, this.#listing];
     this.#keep = new Map();
     this.#report = [];
@@ -165,7 +165,7 @@ export class CheckPlan {
     this.#now = now;
   }
 
-  #handle(event: PlanEvent, now: number): void {
+  #handle(event: SchedulerEvent, now: number): void {
     switch (event.type) {
       case "arm":
         return this.#arm(now);
@@ -221,7 +221,7 @@ export class CheckPlan {
   /** @returns whether the list contains a new check. */
   #adopt(checks: readonly LocatedCheck[], revision: number, now: number): boolean {
     const known = this.#entries;
-    const entries = new Map<string, PlannedCheck>();
+    const entries = new Map<string, ScheduledCheck>();
     for (const ref of checks.filter(({ view }) => needsChecker(view.definition))) {
       const name = nameOfCheck(ref);
       const old = known?.get(name);
@@ -235,7 +235,7 @@ export class CheckPlan {
     return [...entries].some(([name, entry]) => known?.get(name) !== entry);
   }
 
-  #newEntry(name: string, ref: LocatedCheck, now: number): PlannedCheck {
+  #newEntry(name: string, ref: LocatedCheck, now: number): ScheduledCheck {
     const { definition, output } = ref.view;
     // The checks in the first list continue with the progress that was stored before the Checker restarted.
     const isFirst = this.#entries === null;
@@ -260,10 +260,10 @@ export class CheckPlan {
 
   // --- runs and their results ---
 
-  readonly #isListed = (entry: PlannedCheck): boolean => this.#entries?.get(entry.name) === entry;
+  readonly #isListed = (entry: ScheduledCheck): boolean => this.#entries?.get(entry.name) === entry;
 
-  #findDue(now: number): readonly PlannedCheck[] {
-    const isDue = (one: PlannedCheck): boolean => !one.isBusy && one.nextAt <= now + slackMs;
+  #findDue(now: number): readonly ScheduledCheck[] {
+    const isDue = (one: ScheduledCheck): boolean => !one.isBusy && one.nextAt <= now + slackMs;
     const waiting = this.#backlog?.next(isDue, now) ?? null;
     if (waiting !== null) return waiting;
 
@@ -272,7 +272,7 @@ export class CheckPlan {
     return due;
   }
 
-  #runDue(now: number): Shared<PlannedCheck> {
+  #runDue(now: number): Shared<ScheduledCheck> {
     const shared = this.connections.share(this.#findDue(now), this.#isListed, now);
     for (const entry of [...shared.run.map((one) => one.entry), ...shared.observe]) {
       entry.lateMs = Math.max(0, now - entry.nextAt);
@@ -303,7 +303,7 @@ export class CheckPlan {
     return this.#conclude(entry, isNews ? state : null, isFailure(definition, state), now);
   }
 
-  #conclude(entry: PlannedCheck, state: CheckState | null, isCritical: boolean, now: number): void {
+  #conclude(entry: ScheduledCheck, state: CheckState | null, isCritical: boolean, now: number): void {
     const hasFailed = isCritical && deregisterAfterMs(entry.ref) !== null;
     // S7: a run that has not failed resets the time of failure, even if its result cannot be written.
     entry.failure = hasFailed && entry.failure ? afterFailedRun(entry.failure, now, countedMs(entry, now)) : null;
@@ -359,7 +359,7 @@ export class CheckPlan {
  * result is gone, or its state was created later than this Checker's last write. A first result whose write is not
  * confirmed also looks like a later state, and costs one more run.
  */
-function isSameCheck({ ref: { view: known }, writtenRevision }: PlannedCheck, { view }: LocatedCheck): boolean {
+function isSameCheck({ ref: { view: known }, writtenRevision }: ScheduledCheck, { view }: LocatedCheck): boolean {
   if (JSON.stringify(view.definition) !== JSON.stringify(known.definition)) return false;
   if (!isActive(view.definition)) return view.status === known.status;
   const isNewer = view.createRevision > Math.max(known.createRevision, writtenRevision);
@@ -370,7 +370,7 @@ function isSameCheck({ ref: { view: known }, writtenRevision }: PlannedCheck, { 
  * S7: the most ms that one failed run adds to the time after which the instance is removed. A check that a client sets
  * ("plain") adds nothing after a gap in the runs, because its client may have had no chance to report.
  */
-function countedMs({ ref, failure }: PlannedCheck, now: number): number {
+function countedMs({ ref, failure }: ScheduledCheck, now: number): number {
   const { definition } = ref.view;
   if (isActive(definition)) return definition.intervalMs + definition.timeoutMs;
   return now - (failure?.at ?? now) > intervalOf(ref) + limits.services.checkAgainMs ? 0 : Infinity;

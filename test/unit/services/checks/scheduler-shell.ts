@@ -1,12 +1,15 @@
-/** Drives a Checker's plan with a manual clock and without network or storage, for the tests of `check-plan.ts`. */
+/**
+ * Drives a Checker's scheduler with a manual clock and without network or storage, for the tests of
+ * `check-scheduler.ts`.
+ */
 import {
-  CheckPlan,
+  CheckScheduler,
   type StoredProgress,
-  type PlanEvent,
-  type PlanOutcome,
+  type SchedulerEvent,
+  type SchedulerOutcome,
   type CheckRun,
   type RunReport,
-} from "../../../../src/services/checks/check-plan.ts";
+} from "../../../../src/services/checks/check-scheduler.ts";
 import { agentNode } from "../../../../src/services/keys.ts";
 import type { CheckDefinition, LocatedCheck, CheckState } from "../../../../src/services/model.ts";
 import { regionName, revision } from "../../../../src/support/brand.ts";
@@ -33,29 +36,29 @@ export function placed(
   };
 }
 
-/** An executor without I/O. Only the progress that the plan stores survives `sleep`. */
+/** An executor without I/O. Only the progress that the scheduler stores survives `sleep`. */
 export class Shell {
   now = 1_800_000_000_000;
   readonly kept = new Map<string, StoredProgress>();
   armedUntil = 0;
   wakeAt: number | null = null;
   rowsWritten = 0;
-  last!: PlanOutcome;
+  last!: SchedulerOutcome;
   /** The requested check runs that have no result yet. */
   runs: CheckRun[] = [];
   /** The reports that have no answer yet. */
   reports: RunReport[] = [];
-  plan: CheckPlan;
+  scheduler: CheckScheduler;
   readonly #requests: number;
 
   /** @param requests how many one alarm may make. */
   constructor(requests = 1000) {
     this.#requests = requests;
-    this.plan = new CheckPlan(this.kept, 0, this.now, requests);
+    this.scheduler = new CheckScheduler(this.kept, 0, this.now, requests);
   }
 
-  step(event: PlanEvent): PlanOutcome {
-    this.last = this.plan.step(event, this.now);
+  step(event: SchedulerEvent): SchedulerOutcome {
+    this.last = this.scheduler.step(event, this.now);
     for (const [name, kept] of this.last.keep) {
       this.rowsWritten += 1;
       if (kept === null) this.kept.delete(name);
@@ -69,7 +72,7 @@ export class Shell {
   }
 
   /** Advances time to the next alarm and fires it. */
-  ring(): PlanOutcome {
+  ring(): SchedulerOutcome {
     if (this.wakeAt === null) throw new Error("nothing wakes it any more");
     this.now = Math.max(this.now, this.wakeAt);
     return this.step({ type: "wake" });
@@ -77,10 +80,10 @@ export class Shell {
 
   sleep(): void {
     [this.runs, this.reports] = [[], []];
-    this.plan = new CheckPlan(this.kept, this.armedUntil, this.wakeAt ?? this.now, this.#requests);
+    this.scheduler = new CheckScheduler(this.kept, this.armedUntil, this.wakeAt ?? this.now, this.#requests);
   }
 
-  list(...refs: readonly LocatedCheck[]): PlanOutcome {
+  list(...refs: readonly LocatedCheck[]): SchedulerOutcome {
     return this.step({ type: "listed", checks: refs, revision: 100 });
   }
 
@@ -106,7 +109,7 @@ export class Shell {
     throw new Error("nothing is run");
   }
 
-  /** Arms the plan, fires its alarm and lists these checks. */
+  /** Arms the scheduler, fires its alarm and lists these checks. */
   begin(...refs: readonly LocatedCheck[]): readonly CheckRun[] {
     this.step({ type: "arm" });
     this.ring();

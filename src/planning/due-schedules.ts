@@ -6,7 +6,7 @@
  * that is already stored.
  */
 import { limits } from "../support/limits.ts";
-import type { SchedulePlan, ScheduleCommand } from "../store/jobs/schedules/commands.ts";
+import type { Firing, ScheduleCommand } from "../store/jobs/schedules/commands.ts";
 import { offsetOf, scheduleCodec, scheduleKey, type ScheduleRecord } from "../store/jobs/schedules/record.ts";
 import type { Store } from "../store/store.ts";
 import { timesOf, type NextTime } from "./cron.ts";
@@ -19,26 +19,26 @@ export function dueSchedules(store: Pick<Store, "dueTimers" | "get">, passed: nu
     const entry = room > 0 ? store.get(scheduleKey(schedule)) : null;
     if (entry === null) break;
     const record = scheduleCodec.read(entry.value);
-    const plan = planOrWait(record, passed - offsetOf(schedule, record), room);
-    commands.push({ type: "fire", schedule, seen: entry.modRevision, ...plan });
-    room -= plan.times.length;
+    const firing = firingOrWait(record, passed - offsetOf(schedule, record), room);
+    commands.push({ type: "fire", schedule, seen: entry.modRevision, ...firing });
+    room -= firing.times.length;
   }
   return commands;
 }
 
 /**
- * Returns an empty plan if planning fails: the gateway may have accepted a time zone that this machine lacks. Such a
+ * Returns an empty firing if planning fails: the gateway may have accepted a time zone that this machine lacks. Such a
  * schedule must neither stop the replica nor hold up other schedules.
  */
-function planOrWait(record: ScheduleRecord, upTo: number, atMost: number): SchedulePlan {
+function firingOrWait(record: ScheduleRecord, upTo: number, atMost: number): Firing {
   try {
-    return planOf(record, upTo, atMost);
+    return firingOf(record, upTo, atMost);
   } catch {
     return { times: [], settledTo: record.settledTo, next: null };
   }
 }
 
-function planOf({ cron, zone, missed, settledTo, next }: ScheduleRecord, upTo: number, atMost: number): SchedulePlan {
+function firingOf({ cron, zone, missed, settledTo, next }: ScheduleRecord, upTo: number, atMost: number): Firing {
   const after = timesOf(cron, zone);
   const first = next ?? after(settledTo);
   if (first === null || first > upTo) return { times: [], settledTo, next: first };
@@ -48,7 +48,7 @@ function planOf({ cron, zone, missed, settledTo, next }: ScheduleRecord, upTo: n
   return { times: isSkipped ? [] : [latest], settledTo: latest, next: after(latest) };
 }
 
-function walk(after: NextTime, first: number, upTo: number, atMost: number): SchedulePlan {
+function walk(after: NextTime, first: number, upTo: number, atMost: number): Firing {
   const times = [first];
   let next = after(first);
   for (; next !== null && next <= upTo && times.length < atMost; next = after(next)) times.push(next);

@@ -1,11 +1,12 @@
 /**
- * The measured wait (SPEC L25): how long a gateway or a replica waits for an answer before a copy of the request takes
+ * The hedge delay (SPEC L25): how long a gateway or a replica waits for an answer before a copy of the request takes
  * another way. It is a little more than the longest recent answer time. The first copy stays open, so an answer that
  * was only late makes the next wait longer. No safety rule depends on it.
  */
 import { limits } from "../limits.ts";
 
-export class Patience {
+/** The recent answer times of one receiver, from which `hedgeDelayMs` computes the delay. */
+export class AnswerTimes {
   #longestMs = 0;
   #answeredAt = -Infinity;
   #answers = 0;
@@ -34,7 +35,7 @@ export class Patience {
 }
 
 /** The wait for an answer that has recently taken up to `longestMs`. */
-export function patienceMs(longestMs: number): number {
+export function hedgeDelayMs(longestMs: number): number {
   const { silenceMinMs, silenceMaxMs, silenceFactor, silenceMarginMs } = limits.log;
   return Math.min(silenceMaxMs, Math.max(silenceMinMs, Math.ceil(silenceFactor * longestMs) + silenceMarginMs));
 }

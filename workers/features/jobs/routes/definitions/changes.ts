@@ -11,13 +11,16 @@ import type { Entry } from "../../../../../src/store/shared/entry.ts";
 import type { Store } from "../../../../../src/store/store.ts";
 import type { ByteString } from "../../../../../src/support/brand.ts";
 import { sameValue } from "../../../../../src/support/json/json-equal.ts";
-import type { Plans } from "./declared.ts";
+import type { Definitions } from "./declared.ts";
 
-/** J63: the regions whose replicas store the plans before this one does. */
+/** J63: the regions whose replicas store the definitions before this one does. */
 export const regionsBefore = (region: string, regions: readonly string[]): readonly string[] =>
   regions.filter((other) => other < region).toSorted();
 
-/** J63: the region whose replica stores the plans. The leader would not do, because leadership moves between versions. */
+/**
+ * J63: the region whose replica stores the definitions. The leader would not do, because leadership moves between
+ * versions.
+ */
 export const keeperAmong = (regions: readonly string[]): string => regions.toSorted()[0] ?? "";
 
 /** The key of a schedule's mark, which says that the schedule came from a declaration. */
@@ -28,13 +31,13 @@ const mark = (name: string): Operation => ({ type: "put", key: markKey(name), va
 export const unmark = (name: string): Operation => ({ type: "delete", key: markKey(name), condition });
 const onSchedule = (command: ScheduleCommand): Operation => ({ type: "jobs", command: { type: "schedule", command } });
 
-export const define = (workflow: string, plan: Workflow): Operation => ({
+export const define = (workflow: string, definition: Workflow): Operation => ({
   type: "jobs",
-  command: { type: "run", command: defineCommand(workflow, plan) },
+  command: { type: "run", command: defineCommand(workflow, definition) },
 });
 
-export const holdsWorkflow = (entry: Entry | null, plan: Workflow): boolean =>
-  entry !== null && storedText(entry.value) === workflowText(plan);
+export const holdsWorkflow = (entry: Entry | null, definition: Workflow): boolean =>
+  entry !== null && storedText(entry.value) === workflowText(definition);
 
 export function markedSchedules(store: Pick<Store, "list">): ReadonlySet<string> {
   const prefix = declaredSchedulesPrefix;
@@ -46,7 +49,10 @@ export function markedSchedules(store: Pick<Store, "list">): ReadonlySet<string>
  * @returns two groups of writes. The second may be sent only when all of the first are applied. So a declared schedule
  * never exists without its mark or its workflow, or beside its earlier name.
  */
-export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans): readonly (readonly Operation[])[] {
+export function definitionChanges(
+  store: Pick<Store, "get" | "list">,
+  definitions: Definitions,
+): readonly (readonly Operation[])[] {
   const first: Operation[] = [];
   const second: Operation[] = [];
   const marked = markedSchedules(store);
@@ -54,20 +60,21 @@ export function planChanges(store: Pick<Store, "get" | "list">, plans: Plans): r
     const entry = store.get(scheduleKey(schedule));
     return entry === null ? null : scheduleCodec.read(entry.value);
   };
-  for (const schedule of plans.isComplete ? marked : []) {
+  for (const schedule of definitions.isComplete ? marked : []) {
     // A paused schedule starts nothing, and must still be paused after a rollback.
-    if (plans.schedules.has(schedule) || stored(schedule)?.paused === true) continue;
+    if (definitions.schedules.has(schedule) || stored(schedule)?.paused === true) continue;
     first.push(onSchedule({ type: "delete", schedule }));
     second.push(unmark(schedule));
   }
-  for (const [name, plan] of plans.workflows) {
-    if (typeof plan !== "string" && !holdsWorkflow(store.get(workflowKey(name)), plan)) first.push(define(name, plan));
+  for (const [name, definition] of definitions.workflows) {
+    if (typeof definition !== "string" && !holdsWorkflow(store.get(workflowKey(name)), definition))
+      first.push(define(name, definition));
   }
-  for (const [name, plan] of plans.schedules) {
-    if (typeof plan === "string") continue;
+  for (const [name, definition] of definitions.schedules) {
+    if (typeof definition === "string") continue;
     const record = stored(name);
     if (!marked.has(name)) first.push(mark(name));
-    if (!sameValue(record, { ...record, ...plan.settings })) second.push(onSchedule(plan));
+    if (!sameValue(record, { ...record, ...definition.settings })) second.push(onSchedule(definition));
   }
   return [first, second];
 }
