@@ -2,6 +2,23 @@
  * The queues whose jobs a replica pushes to handlers in a Worker, and their timers. The `Pusher` uses them beside the
  * stored timers of queues with a URL. All of it is in memory, and comes from the store and from the Worker's code. So a
  * replica claims only jobs for which it knows a handler (SPEC J44). It does nothing while no job waits (SPEC J46).
+ *
+ * A pushed job passes these files:
+ *
+ * 1. While jobs wait, this file asks the Worker's `Jobs` which queues have handlers (`features/jobs/declarations.ts`).
+ * 2. `pusher.ts` claims the due jobs through the log, like any worker. The claim of a lone job shares the batch that
+ *    creates the job (`src/replica/jobs/awaited-claims.ts`), and a peer is told to expect that batch (`notices.ts`).
+ *    `attempt-runner.ts` runs the claimed jobs, and `lease-renewer.ts` renews their leases.
+ * 3. `features/jobs/push.ts` delivers each job: by RPC to `workers/jobs.ts`, or for a queue with a URL as a signed
+ *    request to `src/client/jobs/serve.ts`.
+ * 4. Both call `src/client/jobs/pushed.ts`. A handler in a Worker starts once its replica has admitted it
+ *    (`handler-caller.ts`) and noted the attempt (`sent-attempts.ts`).
+ * 5. `attempt.ts` runs the handler, as it does for `synod.work`. It returns an outcome (`src/wire/job-outcome.ts`), and
+ *    calls `onFailure`.
+ * 6. `jobs` returns the outcome, and `serve` turns it into a response. The pusher reports it, and claims the next jobs
+ *    in the same write.
+ * 7. The handler's own client reports instead if the result has writes, or if the replica has restarted. A restarted
+ *    replica releases the jobs that it has not noted.
  */
 import { limits } from "../../../../src/support/limits.ts";
 import { nextPause } from "../../../../src/support/timing/back-off.ts";
