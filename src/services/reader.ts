@@ -159,7 +159,8 @@ export class Reader {
     if (!keys.sameNode(ref.node, keys.agentNode)) return checks;
 
     // An instance that names no node is on `agentNode`. Many machines share that node, so one failing check there must
-    // not fail them all. Only checks that the oldest releases have stored still count (SPEC S12).
+    // not fail them all. The oldest releases did count such checks. So a check that they have stored still counts for the
+    // instances that were created before its cutoff revision (SPEC S12).
     return checks.filter((check) => this.#legacyAgentChecks.countsFor(check, revisions));
   }
 
@@ -176,8 +177,8 @@ export class Reader {
     const record = entry === null ? null : decodeNode(entry.value);
     const view = record === null || entry === null ? implicitNode(node) : nodeView(record, entry);
 
-    // An alias check of this node may lead back to this node. That inner call finds this placeholder as `alreadyRead`,
-    // which ends the cycle. Such an alias sees the node without checks.
+    // An alias check of this node may lead back to this node. That inner call of `node` finds this placeholder, which ends
+    // the cycle. Such an alias sees the node without checks. The outer call then replaces the placeholder with its result.
     this.#nodes.set(name, { view, checks: [], bytes: 0 });
     const { checks, bytes } = this.#readNodeChecks(node);
     return { view, checks, bytes: bytes + (entry?.value.length ?? 0) };

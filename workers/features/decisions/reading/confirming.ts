@@ -7,6 +7,7 @@
  *
  * So the cache has a lease. A gateway trusts it only for `confirmedMs` after a majority has confirmed that the set is
  * still in use (`confirmCache`). A recovery waits as long, so that all those leases have ended (`outlastCaches`).
+ * In an outage nobody can confirm the set. A gateway then keeps using its cache, unless it finds a set that replaces this one.
  */
 import { isMajority, setDigest, type AcceptorSet } from "../../../../src/paxos/membership.ts";
 import { limits } from "../../../../src/support/limits.ts";
@@ -39,6 +40,7 @@ export async function confirmCache(context: RequestContext, set: KnownSet): Prom
   // A set is sealed when the gateway knows its replacement. The caller then reads the decision from there.
   if (set.sealed) return false;
 
+  // If too few acceptors answer, `findSet` returns the remembered set, which is `set`. It throws only for other causes.
   doubtSet(context);
   const latest = await findSet(context, "lookup", context.now() + limits.log.statusMs).catch((error: unknown) => {
     if (error instanceof Problem) return null;
