@@ -109,23 +109,21 @@ export function nearestToCaller(
   regions: Regions = locationHints,
 ): Regions {
   const fromGateway = nearestFirst(regions, context.config.home ?? context.regions[0] ?? null, null);
-  if (context.origin === undefined) return fromGateway;
-  const known = callerOrders.get(context.origin) ?? new Map<Regions, Regions>();
-  callerOrders.set(context.origin, known);
-  const order = known.get(regions) ?? nearestFirst(fromGateway, null, context.origin());
-  known.set(regions, order);
-  return order;
+  const { origin } = context;
+  if (origin === undefined) return fromGateway;
+  const known = callerOrders.getOrInsertComputed(origin, () => new Map());
+  return known.getOrInsertComputed(regions, () => nearestFirst(fromGateway, null, origin()));
 }
 
 /** Caches the sorted regions, by the list of regions and the home region. */
 const orders = new WeakMap<readonly string[], Map<string, readonly string[]>>();
 
 function nearestTo<Region extends string>(regions: readonly Region[], home: Region): readonly Region[] {
-  const known = orders.get(regions) ?? new Map<string, readonly string[]>();
-  orders.set(regions, known);
+  const known = orders.getOrInsertComputed(regions, () => new Map());
   const middle = middles[home];
-  const order = known.get(home) ?? (middle === undefined ? regions : inOrder(regions, home, middle));
-  known.set(home, order);
+  const order = known.getOrInsertComputed(home, () =>
+    middle === undefined ? regions : inOrder(regions, home, middle),
+  );
   return order as readonly Region[];
 }
 

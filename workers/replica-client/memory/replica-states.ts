@@ -227,11 +227,7 @@ export class ReplicaStates {
   }
 
   #stateOf(region: string): ReplicaState {
-    const known = this.#byRegion.get(region);
-    if (known !== undefined) return known;
-    const state = newState();
-    this.#byRegion.set(region, state);
-    return state;
+    return this.#byRegion.getOrInsertComputed(region, newState);
   }
 }
 

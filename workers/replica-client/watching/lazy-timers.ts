@@ -47,9 +47,5 @@ export class LazyTimers {
 const timers = new WeakMap<RequestContext, LazyTimers>();
 
 export function lazyTimersOf(context: RequestContext): LazyTimers {
-  const known = timers.get(context);
-  if (known !== undefined) return known;
-  const made = new LazyTimers(context);
-  timers.set(context, made);
-  return made;
+  return timers.getOrInsertComputed(context, () => new LazyTimers(context));
 }

@@ -203,12 +203,9 @@ function isGone(position: EventPosition, error: unknown): boolean {
 const names = new WeakMap<WatchFilter, string>();
 
 function nameOf(followed: WatchFilter): string {
-  const known = names.get(followed);
-  if (known !== undefined) return known;
-  const { range, also = [], puts, deletes, previous } = followed;
-  const name = JSON.stringify([puts, deletes, previous, ...[range, ...also].map(pairOf)]);
-  names.set(followed, name);
-  return name;
+  return names.getOrInsertComputed(followed, ({ range, also = [], puts, deletes, previous }) =>
+    JSON.stringify([puts, deletes, previous, ...[range, ...also].map(pairOf)]),
+  );
 }
 
 const pairOf = ({ key, end }: KeyRange): readonly unknown[] => [key, end];

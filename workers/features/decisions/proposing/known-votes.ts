@@ -60,9 +60,8 @@ export class KnownVotes {
   }
 
   #noteVoter(region: string, subject: Subject, ballot: Ballot): void {
-    const ballots = this.#votedUnder.get(region) ?? new Map<Subject, Ballot>();
+    const ballots = this.#votedUnder.getOrInsertComputed(region, () => new Map());
     if (outranks(ballot, ballots.get(subject) ?? null)) ballots.set(subject, ballot);
-    this.#votedUnder.set(region, ballots);
   }
 
   #count(region: string, subject: Subject, vote: Vote): void {
