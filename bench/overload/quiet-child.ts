@@ -5,6 +5,7 @@
 import { on } from "node:events";
 import { Synod } from "../../src/client/index.ts";
 import type { Api } from "../../test/support/measuring/system.ts";
+import { eventually } from "../../test/support/processes/gateway.ts";
 import { askEtcd, base64 } from "../servers/etcd.ts";
 import { callTimeoutMs } from "./crowd.ts";
 
@@ -38,6 +39,9 @@ async function synodClient(): Promise<Client> {
 }
 
 async function etcdClient(): Promise<Client> {
+  // After an overload, etcd refuses writes until it has applied its backlog.
+  await eventually("etcd's recovery", async () => askEtcd(url, "kv/put", { key: base64("quiet") }), 120_000);
+
   let heldUntil = performance.now() + ttlSeconds * 1_000;
   const { ID } = await askEtcd<{ ID: string }>(url, "lease/grant", { TTL: ttlSeconds });
   const renew = async (): Promise<void> => {
