@@ -11,6 +11,7 @@ import { CommandError, explain } from "../src/program/errors.ts";
 import { machine, print } from "../test/support/measuring/report.ts";
 import { pause } from "../test/support/processes/gateway.ts";
 import { filesOf, filesOfPart, filesOfReadme, outageRounds, type Conditions, type Part } from "./publish/pages.ts";
+import { installedEtcd } from "./servers/etcd.ts";
 import { progress, timed, whole, type Report } from "./run.ts";
 
 /** Those that need other programs come first, so that a missing one is noticed early. */
@@ -53,6 +54,7 @@ const help = `Usage: npm run bench -- publish [flags]
 
 Runs the benchmarks of the manual, and rewrites its tables and charts. That takes about an hour on an idle machine.
 Needs the npm registry, and: apt-get install etcd-server etcd-client haproxy wrk redis-server golang-go golang-etcd-server-dev
+etcd must be 3.5 or newer.
 
 A part whose result is in ${directory}, from the same code and machine, does not run again.
 
@@ -68,6 +70,15 @@ function conditionsNow(): Conditions {
   const changed = git("status", "--porcelain");
   if (changed !== "") throw new CommandError(`the figures name a commit, so commit these changes first:\n${changed}`);
   return { commit: git("log", "-1", "--format=%H").slice(0, 8), machine: machine() };
+}
+
+/** Debian 12 has etcd 3.4. It is several times slower than 3.5 with random keys, so it would flatter Synod. */
+function refuseOldEtcd(): void {
+  const etcd = installedEtcd();
+  if (!/^etcd 3\.[0-4]\./.test(etcd)) return;
+  throw new CommandError(
+    `${etcd} is too old for published figures. Unpack etcd-server of Debian's suite unstable with dpkg -x, and put it first on the PATH`,
+  );
 }
 
 /** Whether other programs use more than a fifth of the processor. */
@@ -95,6 +106,7 @@ function tryParts(names: readonly string[]): void {
 /** Saves nothing if the benchmark fails. */
 async function runPart(name: string, conditions: Conditions): Promise<void> {
   const [file, reportFile] = [`${directory}/${name}.json`, `${directory}/running.json`];
+  if (!virtualParts.has(name)) refuseOldEtcd();
   const wasBusy = !virtualParts.has(name) && (await isBusy());
   if (wasBusy) progress(`${name} runs on a busy machine, and the pages will say so`);
   const flags = fullFlags[name] ?? [];
