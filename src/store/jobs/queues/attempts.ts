@@ -45,7 +45,7 @@ export function report(work: JobWork, command: Of<"report">, leases: Leases, con
 
 /** J2: true if the report may repeat one whose job is stored as a key. That form has no hash of the writes. */
 function mayRepeatUnhashed(work: JobWork, { reports: [only], writes, adds }: Of<"report">): boolean {
-  if (!work.hasRulesOf040 || only === undefined || writes === undefined || adds !== undefined) return false;
+  if (alwaysHashesInOlderLog(work) || only === undefined || writes === undefined || adds !== undefined) return false;
   return work.isUnconverted(only.queue, only.job) && work.job(only.queue, only.job)?.state === "done";
 }
 
@@ -82,8 +82,8 @@ function reportOne(
   const queue = work.queue(name);
   // The deadline is checked here, too, because the queue's timer may be late.
   const isOverdue = record.deadline > 0 && record.deadline <= work.now;
-  const missedTimeout = work.hasRulesOf040 && isOverdue && !isStopping(record) && update.type !== "done";
-  const isSpared = work.hasRulesOf060 && isUnstarted(update);
+  const missedTimeout = isOverdue && !isStopping(record) && update.type !== "done" && !mayBeLateInOlderLog(work);
+  const isSpared = isUnstarted(update) && !sparesNoneInOlderLog(work);
   if (update.type !== "beat" && !isSpared && (record.voidedBy !== null || missedTimeout)) {
     // J36: the attempt has timed out or its job was deleted, so the report only confirms that the worker has stopped.
     const stack = update.type === "failed" ? update.stack : undefined;
@@ -147,7 +147,8 @@ function refused(
 ): void {
   const isAlone = isRefusedAlone(queue, before, counts);
   if (!isAlone) backOff(work, queue, afterMs, message);
-  const record = isAlone || !work.hasRulesOf040 ? before : { ...before, refusedAt: work.at, refusalCounted: counts };
+  const record =
+    isAlone || forgetsRefusalInOlderLog(work) ? before : { ...before, refusedAt: work.at, refusalCounted: counts };
   if (counts || isAlone) failed(work, queue, job, record, { message, retry: true, afterMs });
   else release(work, queue, job, { ...record, errors: withFailure(work, queue, job, record, { message }) });
 }
@@ -223,7 +224,7 @@ function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord
     return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
-  if (work.hasRulesOf0170 && !record.cancelling && isInvalidCall(record, failure.message, pauseMs))
+  if (!notesNoCallInOlderLog(work) && !record.cancelling && isInvalidCall(record, failure.message, pauseMs))
     noteInvalidCall(queue, job);
   delay(work, queue, job, { ...record, errors }, pauseMs);
 }
@@ -260,7 +261,8 @@ export function passDeadlines(work: JobWork, queue: OpenQueue): void {
 
 /** Tells the attempt to stop, or ends it if it was told so before. @returns its record if it still runs. */
 function passDeadline(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord | null {
-  if (work.hasRulesOf040 && !isStopping(record)) return tellToStop(work, queue, job, record, { voidedBy: "timeout" });
+  if (!isStopping(record) && !endsAtDeadlineInOlderLog(work))
+    return tellToStop(work, queue, job, record, { voidedBy: "timeout" });
   failed(work, queue, job, { ...record, token: 0 }, overdueFailure(record));
   return null;
 }
@@ -321,8 +323,8 @@ export function cancel(work: JobWork, { queue: name, job }: Omit<Of<"cancel">, "
   if (record === null) return { type: "changed", state: null };
   const queue = work.queue(name);
   if (record.state === "running") {
-    if (work.hasRulesOf040) tellToStop(work, queue, job, record, { cancelling: true });
-    else cancelBefore7(work, queue, job, record);
+    if (isBefore040(work)) cancelBefore7(work, queue, job, record);
+    else tellToStop(work, queue, job, record, { cancelling: true });
     return { type: "changed", state: "cancelling" };
   }
   return { type: "changed", state: record.state === "waiting" ? abort(work, queue, job, record).state : record.state };
@@ -349,7 +351,7 @@ export function abort(work: JobWork, queue: OpenQueue, job: JobName, record: Job
 export function giveUpKey(work: JobWork, queue: OpenQueue, job: JobName, heir: JobName | null): boolean {
   const record = work.job(queue.name, job);
   if (record === null) return false;
-  const lostKey = work.hasRulesOf040 ? (record.key ?? record.lostKey) : null;
+  const lostKey = forgetsLostKeyInOlderLog(work) ? null : (record.key ?? record.lostKey);
   const keyless = { ...record, key: null, lostKey, waitsFor: null };
   const lease = record.state === "running" ? leaseOfClaim(queue.name, revision(record.token)) : null;
   work.write(queue, job, record, keyless, lease);
@@ -376,13 +378,41 @@ export const mayRetry = ({ state, part, lostKey }: JobRecord): boolean =>
 export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
   // `createdAt` is reset, so that `startWithinMs` counts from the retry.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0, refusedAt: 0 } as const;
-  const movedAt = work.hasRulesOf040 ? work.at : 0;
+  const movedAt = marksNoRetryInOlderLog(work) ? 0 : work.at;
   const token = work.hasJobRows ? 0 : record.token;
   work.write(queue, job, record, { ...record, ...again, movedAt, token, startedAt: 0 });
   work.list(queue, record.group);
 }
 
 export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (cancelling ? "cancelling" : state);
+
+// --- logs from before 0.17.0, which must replay as they did then ---
+
+/** Before 0.17.0, a queue did not note the jobs that wait after an invalid call. */
+const notesNoCallInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0170;
+
+/** Before 0.6.0, an attempt whose handler had not begun was treated like any other. */
+const sparesNoneInOlderLog = (work: JobWork): boolean => !work.hasRulesOf060;
+
+/** Before 0.4.0, the effects of a repeated report were hashed even if its job was stored as a key. */
+const alwaysHashesInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, a failure or release after the deadline counted as reported, unless the timer came first. */
+const mayBeLateInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, a job did not record when and how the push URL had refused it. */
+const forgetsRefusalInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, an attempt failed at its deadline, and was not told to stop first. */
+const endsAtDeadlineInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, a job did not record the key that was taken from it. */
+const forgetsLostKeyInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, a job did not record the revision of its retry. */
+const marksNoRetryInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+const isBefore040 = (work: JobWork): boolean => !work.hasRulesOf040;
 
 /** The rule of stored logs: how semantics below 7 cancel a running job. */
 function cancelBefore7(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {

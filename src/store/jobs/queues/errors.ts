@@ -15,14 +15,14 @@ const evidenceOf = ({ worker, startedAt }: JobRecord): Omit<Evidence, "stack"> =
 
 /** J93: the record with its running attempt as one that does not count. The oldest ones are dropped. */
 export function withUncounted(work: JobWork, record: JobRecord, reason: UncountedAttempt["reason"]): JobRecord {
-  if (!work.hasRulesOf060) return record;
+  if (keepsNoUncountedInOlderLog(work)) return record;
   const attempt = { attempt: record.attempts, at: work.now, reason, ...evidenceOf(record) };
   return { ...record, uncounted: [...record.uncounted, attempt].slice(-limits.jobs.jobUncounted) };
 }
 
 /** The job's errors with one more. The oldest ones are dropped. */
 export function withError(work: JobWork, record: JobRecord, message: string, evidence?: Evidence): readonly JobError[] {
-  const most = work.hasRulesOf040 ? limits.jobs.jobFailures : limits.jobs.jobErrors;
+  const most = keepsFewerErrorsInOlderLog(work) ? limits.jobs.jobErrors : limits.jobs.jobFailures;
   return [...record.errors, { attempt: record.attempts, at: work.now, message, ...evidence }].slice(-most);
 }
 
@@ -34,7 +34,7 @@ export function withFailure(
   record: JobRecord,
   { message, stack }: { readonly message: string; readonly stack?: string | undefined },
 ): readonly JobError[] {
-  if (!work.hasRulesOf040) return withError(work, record, message);
+  if (keepsNoEvidenceInOlderLog(work)) return withError(work, record, message);
   const evidence = evidenceOf(record);
   if (stack === undefined) return withError(work, record, message, evidence);
   const hash = new Hash();
@@ -44,3 +44,14 @@ export function withFailure(
     work.put(stackKey(queue.name, job, id), JSON.stringify(stack));
   return withError(work, record, message, { ...evidence, stack: id });
 }
+
+// --- logs from before 0.6.0, which must replay as they did then ---
+
+/** Before 0.6.0, a job did not record its released and snoozed attempts. */
+const keepsNoUncountedInOlderLog = (work: JobWork): boolean => !work.hasRulesOf060;
+
+/** Before 0.4.0, a job kept fewer errors. */
+const keepsFewerErrorsInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, the error of an attempt had no worker, start time or stack. */
+const keepsNoEvidenceInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;

@@ -11,7 +11,7 @@ type Add = OfType<QueueJobCommand, "add">;
 
 /** J42: a follow-up job with the same key as the job that adds it takes that key, or it would count as a duplicate. */
 export function withKeyPassedOn(work: JobWork, { queue, job }: AttemptReport, add: Add): Add {
-  const key = work.hasRulesOf040 && add.queue === queue ? (work.job(queue, job)?.key ?? null) : null;
+  const key = add.queue === queue && !passesNoKeyInOlderLog(work) ? (work.job(queue, job)?.key ?? null) : null;
   const heir = key === null ? undefined : add.jobs.find((one) => one.key === key);
   return { ...add, jobs: add.jobs.map((one) => (one === heir ? { ...one, replaces: true } : one)) };
 }
@@ -20,8 +20,9 @@ export function withKeyPassedOn(work: JobWork, { queue, job }: AttemptReport, ad
 export function addFollowUps(work: JobWork, add: Add): readonly AddedJob[] {
   const answer = addJobs(work, add);
   assert(answer !== "queue-full" && answer.type === "added", "J2 follow-up jobs that have room are added");
+  if (dropsConflictsInOlderLog(work)) return answer.jobs;
 
-  for (const [index, job] of work.hasRulesOf0150 ? add.jobs.entries() : []) {
+  for (const [index, job] of add.jobs.entries()) {
     const added = answer.jobs[index];
     if (added?.conflict === true) addDead(work, work.queue(add.queue), job, jobId(add.queue, added.job));
   }
@@ -42,3 +43,11 @@ function addDead(work: JobWork, queue: OpenQueue, job: NewJob, holder: string): 
   work.write(queue, name, record, { ...record, state: "dead", endedAt: work.now, errors });
   work.list(queue, record.group);
 }
+
+// --- logs from before 0.15.0, which must replay as they did then ---
+
+/** Before 0.15.0, a follow-up job was dropped if a job with other data had its key. */
+const dropsConflictsInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0150;
+
+/** Before 0.4.0, a follow-up job did not take over the key of the job that added it. */
+const passesNoKeyInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;

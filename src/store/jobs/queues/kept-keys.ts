@@ -26,8 +26,9 @@ interface KeyWork {
  * The end of the key of a done job or run that is deleted now. Null: the key becomes free at once.
  * @param retainedUntil when the key would have become free if the job or run had stayed.
  */
-export function endOfKeptKey({ hasRulesOf0150, now }: KeyWork, retainedUntil: number): number | null {
-  return hasRulesOf0150 && retainedUntil > now ? Math.min(now + limits.jobs.keptKeysMs, retainedUntil) : null;
+export function endOfKeptKey(work: KeyWork, retainedUntil: number): number | null {
+  if (keepsNoKeyInOlderLog(work)) return null;
+  return retainedUntil > work.now ? Math.min(work.now + limits.jobs.keptKeysMs, retainedUntil) : null;
 }
 
 export function keepKey(work: KeyWork, key: ByteString, kept: KeptKey): void {
@@ -81,3 +82,8 @@ export function digestOf(
   }
   return hash.hex();
 }
+
+// --- logs from before 0.15.0, which must replay as they did then ---
+
+/** Before 0.15.0, a key became free as soon as its job or run was deleted. */
+const keepsNoKeyInOlderLog = (work: KeyWork): boolean => !work.hasRulesOf0150;

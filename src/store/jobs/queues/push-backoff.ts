@@ -17,14 +17,10 @@ export interface NextJob {
 }
 
 /** Pauses the queue after a refusal, for longer each time. @param afterMs the URL's `Retry-After`, or null. */
-export function backOff(
-  { now, hasRulesOf050 }: JobWork,
-  queue: OpenQueue,
-  afterMs: number | null,
-  message: string,
-): void {
+export function backOff(work: JobWork, queue: OpenQueue, afterMs: number | null, message: string): void {
   // The push URL may have been removed from the settings since the request was sent. A handler needs none.
-  if (queue.settings.push === null && !(hasRulesOf050 && queue.settings.declared !== null)) return;
+  if (queue.settings.push === null && (queue.settings.declared === null || needsUrlInOlderLog(work))) return;
+  const { now } = work;
   const { until = 0, pauseMs: lastMs = 0 } = queue.state.pushBackoff ?? {};
   // Only a refusal after the pause doubles it. One that arrives during the pause was sent before the pause began.
   const isOpen = until <= now;
@@ -41,7 +37,7 @@ export function endBackoff(queue: OpenQueue, now: number): void {
 
 /** Records a successful push. If the URL had refused this job, it had an outage, which explains earlier refusals. */
 export function noteAccepted(work: JobWork, queue: OpenQueue, { token, refusedAt }: JobRecord): void {
-  if (!work.hasRulesOf040 || queue.settings.push === null) return;
+  if (queue.settings.push === null || notesNoSuccessInOlderLog(work)) return;
   const { pushAccepted, pushRecovered } = queue.state;
   queue.state = {
     ...queue.state,
@@ -94,3 +90,11 @@ export function probeFor(work: JobWork, queue: OpenQueue, next: NextJob): NextJo
   }
   return probe;
 }
+
+// --- logs from before 0.5.0, which must replay as they did then ---
+
+/** Before 0.5.0, a queue with a handler and no push URL did not back off. */
+const needsUrlInOlderLog = (work: JobWork): boolean => !work.hasRulesOf050;
+
+/** Before 0.4.0, a queue did not record its successful pushes. */
+const notesNoSuccessInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;

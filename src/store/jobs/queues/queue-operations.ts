@@ -52,7 +52,7 @@ function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>
   work.put(settingsKey(queue.name), packSettings(settings));
   // New settings may change what the push URL accepts, so earlier refusals and successes are forgotten.
   queue.state = { ...queue.state, pushBackoff: null, pushAccepted: 0 };
-  if (work.hasRulesOf050 && isPaused(settings) !== isPaused(before))
+  if (isPaused(settings) !== isPaused(before) && !notesNoPauseInOlderLog(work))
     queue.state = withPause(queue.state, isPaused(settings), work.now);
   if (settings.rate === null) queue.state = { ...queue.state, starts: newQueue.starts };
   // Rate-limited groups are sorted by the job start that blocks them. A higher rate changes which, so counts restart.
@@ -76,7 +76,7 @@ function makeStrict(work: JobWork, queue: OpenQueue, url: string): void {
 function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk">): QueueResult | "busy" {
   if (queue.state.bulk.length >= limits.jobs.bulkChanges) return "busy";
   const jobs = countIn(queue.state, state);
-  const isCounted = action === "retry" && work.hasRulesOf040;
+  const isCounted = action === "retry" && !countsNoRetriesInOlderLog(work);
   const change = { action, state, revision: work.at, at: work.now, after: null, ...(isCounted && { retried: 0 }) };
   const { bulkRetries } = queue.state;
   queue.state = { ...queue.state, bulk: [...queue.state.bulk, change] };
@@ -93,3 +93,11 @@ function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk"
   queue.state = { ...queue.state, bulkRetries };
   return { type: "bulk", jobs: retried, finished };
 }
+
+// --- logs from before 0.5.0, which must replay as they did then ---
+
+/** Before 0.5.0, a queue did not record its pauses, so paused time counted for `startWithinMs`. */
+const notesNoPauseInOlderLog = (work: JobWork): boolean => !work.hasRulesOf050;
+
+/** Before 0.4.0, a bulk retry did not count the jobs that it retried. */
+const countsNoRetriesInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;

@@ -120,7 +120,8 @@ export function claimJobs(
     // The lease is granted before the first job is written, because the job is tied to it.
     if (jobs.length === 0) leases.grantToClaim(lease, { ttlMs: leaseMs, group: leaseGroup }, context);
     const attempts = record.attempts + 1;
-    const attempt = { attempts, token: work.at, worker, deadline, startedAt: work.hasRulesOf040 ? work.now : 0 };
+    const startedAt = lacksStartTimeInOlderLog(work) ? 0 : work.now;
+    const attempt = { attempts, token: work.at, worker, deadline, startedAt };
     work.write(queue, job, record, { ...record, state: "running", ...attempt, snoozed: false }, lease);
     if (deadline > 0) tendBy(work, queue, deadline);
     serve(work, queue, record.group);
@@ -132,7 +133,7 @@ export function claimJobs(
   // Ending an expired job may make its workflow add another job, so the worker should ask again at once.
   if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
   if (jobs.length === 0) return { ...answer, next: nextTime(work, queue) };
-  return { ...answer, next: null, ...(timeoutMs !== null && work.hasRulesOf040 ? { timeoutMs } : {}) };
+  return { ...answer, next: null, ...(timeoutMs !== null && !omitsTimeoutInOlderLog(work) ? { timeoutMs } : {}) };
 }
 
 /** Moves the delayed jobs whose time has come to the ready jobs, in the order of their times. */
@@ -218,3 +219,11 @@ function nextTime(work: JobWork, queue: OpenQueue): number | null {
   const next = work.nextClaimAt(queue);
   return next === Infinity ? null : next;
 }
+
+// --- logs from before 0.4.0, which must replay as they did then ---
+
+/** Before 0.4.0, an attempt did not record when it started. */
+const lacksStartTimeInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.4.0, the answer to a claim did not name the queue's timeout. */
+const omitsTimeoutInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;

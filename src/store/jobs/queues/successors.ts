@@ -7,7 +7,8 @@ import type { JobWork, OpenQueue } from "./work.ts";
 
 /** The running job for which a new job must wait if it takes the key from `holder`, or null. */
 export function predecessorOf(work: JobWork, queue: OpenQueue, holder: JobName): JobName | null {
-  const record = work.hasRulesOf040 ? work.job(queue.name, holder) : null;
+  if (waitsForNoneInOlderLog(work)) return null;
+  const record = work.job(queue.name, holder);
   return record?.state === "running" ? holder : (record?.waitsFor ?? null);
 }
 
@@ -21,3 +22,8 @@ export function freeSuccessor(work: JobWork, queue: OpenQueue, ended: JobName, k
   work.write(queue, holder, record, { ...record, waitsFor: null });
   work.list(queue, record.group);
 }
+
+// --- logs from before 0.4.0, which must replay as they did then ---
+
+/** Before 0.4.0, a job could start while an earlier job with its key still ran. */
+const waitsForNoneInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
