@@ -31,8 +31,7 @@ export class NamespaceSettings {
 
   get current(): Current {
     const { settingsWritten } = this.#keys;
-    if (settingsWritten === this.#readAfter || this.#semantics.newest < logSemantics.administration)
-      return this.#current;
+    if (settingsWritten === this.#readAfter || hasNoSettingsInOlderLog(this.#semantics)) return this.#current;
     const { rows } = this.#keys.page(spanOf(settingSpace), newest, unbounded);
     this.#readAfter = settingsWritten;
     const quota = rows.find(({ key }) => key === quotaKey) ?? null;
@@ -44,3 +43,8 @@ export class NamespaceSettings {
     return this.#current;
   }
 }
+
+// --- logs from before 0.3.0, which must replay as they did then ---
+
+/** Before 0.3.0, a namespace had no moves and no quota. */
+const hasNoSettingsInOlderLog = ({ newest }: AppliedSemantics): boolean => newest < logSemantics.administration;

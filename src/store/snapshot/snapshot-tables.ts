@@ -36,9 +36,9 @@ export class SnapshotTables {
     this.#briefDeadlines = new Map(brief.map(({ id, deadline }) => [id, deadline]));
     this.captured = [
       ...(compaction.compacted > 0 ? [encodeRow({ type: "compacted", row: { revision: compaction.compacted } })] : []),
-      ...(semantics.newest > oldestSemantics
-        ? [encodeRow({ type: "semantics", row: { newest: semantics.newest } })]
-        : []),
+      ...(omitsSemanticsInOlderLog(tables)
+        ? []
+        : [encodeRow({ type: "semantics", row: { newest: semantics.newest } })]),
       ...brief.map((row) => encodeRow({ type: "outcome", row })),
     ];
     tables.snapshots.add(this.#beforeChange);
@@ -92,3 +92,8 @@ export class SnapshotTables {
     return counts ? encodeRow({ type: "outcome", row }) : null;
   }
 }
+
+// --- logs from before 0.2.0, which must replay as they did then ---
+
+/** In 0.1.0, a snapshot had no row for the semantics. */
+const omitsSemanticsInOlderLog = ({ semantics }: StoreTables): boolean => semantics.newest <= oldestSemantics;

@@ -99,8 +99,7 @@ export class StoreSpace {
   get #needsSpace(): boolean {
     if (this.#reclaiming === "nothing-left") return false;
     if (this.#reclaiming !== "not-begun") return true;
-    // A log with older rules than these has no quota.
-    if (this.#tables.semantics.newest < logSemantics.administration) return false;
+    if (hasNoQuotaInOlderLog(this.#tables)) return false;
 
     const state = stateOf(this.usage);
     if (state === "exceeded") return true;
@@ -117,3 +116,8 @@ export class StoreSpace {
     return this.#reclaiming === "old-history" || stateOf(this.usage) === "exceeded" ? "old-history" : "unused";
   }
 }
+
+// --- logs from before 0.3.0, which must replay as they did then ---
+
+/** Before 0.3.0, a namespace had no quota. */
+const hasNoQuotaInOlderLog = ({ semantics }: StoreTables): boolean => semantics.newest < logSemantics.administration;

@@ -84,7 +84,7 @@ export class Elements {
     const text = part?.result ?? this.#run.resultOf(source);
     const whole = parseJson(text);
     this.#parsed = { result, value: valueAt(whole, fields) };
-    if (this.#run.work.hasJobRows) keepDigits(whole, text);
+    if (!roundsNumbersInOlderLog(this.#run)) keepDigits(whole, text);
     return this.#parsed.value;
   }
 
@@ -92,3 +92,8 @@ export class Elements {
     return result < (this.#parts ?? 1) ? [result, 0] : null;
   }
 }
+
+// --- logs from before 0.3.0, which must replay as they did then ---
+
+/** Before 0.3.0, long numbers in an element were rounded. */
+const roundsNumbersInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;

@@ -37,8 +37,8 @@ function originOf(run: OpenRun, step: StepDefinition): ValuePath | null {
 }
 
 /** Replaces the iterated list by null. With a copy in every job, the data would grow with the square of its length. */
-function withoutList({ work }: OpenRun, json: string, [, ...fields]: ValuePath): string {
-  const value = work.hasJobRows ? keepDigits(parseJson(json), json) : parseJson(json);
+function withoutList(run: OpenRun, json: string, [, ...fields]: ValuePath): string {
+  const value = roundsNumbersInOlderLog(run) ? parseJson(json) : keepDigits(parseJson(json), json);
   const list = valueAt(value, fields);
   return isList(list) ? JSON.stringify(value, (_, one: unknown) => (one === list ? null : one)) : json;
 }
@@ -50,8 +50,8 @@ export function sharedData(run: OpenRun, step: JobStep): JobData {
   const bytes = utf8Length(text);
   // Data of up to `jobInlineBytes` is stored inside the job's record, and references in a record are never resolved. So
   // small data contains the inputs and results themselves, instead of references to them.
-  if (!run.work.hasJobRows || bytes <= limits.jobs.jobInlineBytes) return { text, bytes };
-  const isCleanUp = step.onFailure === true && run.work.hasRulesOf040;
+  if (sharesNothingInOlderLog(run) || bytes <= limits.jobs.jobInlineBytes) return { text, bytes };
+  const isCleanUp = step.onFailure === true && !ignoresInterruptionsInOlderLog(run);
   // J40: a job whose writes were refused is rerun in the same round, so this step keeps its own copy of the result.
   const embed: Embed = (source, variant, json) =>
     isCleanUp && run.step(source).effectsRefused
@@ -65,9 +65,10 @@ const roomOf = ({ each }: JobStep): number => limits.jobs.joinedBytes - (each ==
 
 /** J40: the results so far of the steps that the run's failure interrupted. Stops reading after `room` bytes. */
 function finishedParts(run: OpenRun, room: number): readonly Finished[] {
+  if (ignoresInterruptionsInOlderLog(run)) return [];
   const finished: Finished[] = [];
   let left = room;
-  for (const { name: step } of run.work.hasRulesOf040 ? run.definitions : []) {
+  for (const { name: step } of run.definitions) {
     const { interrupted, parts } = run.step(step);
     if (interrupted === null || !mayHaveResults(run, step)) continue;
     const listed: string[] = [];
@@ -91,7 +92,7 @@ function mayHaveResults(run: OpenRun, step: string): boolean {
   const { parts, done } = run.step(step);
   if (parts === 0 || done > 0) return true;
   // J95: `done` lacks the results from before a retry that the step has not reached again.
-  return run.work.hasRulesOf080 && run.part(step, parts) !== null;
+  return !trustsDoneCountInOlderLog(run) && run.part(step, parts) !== null;
 }
 
 /** J35: refers to one shared copy of a result. It is a copy, as a retry may replace the result while old jobs exist. */
@@ -148,7 +149,7 @@ function sharedFields(run: OpenRun, step: JobStep, finished: readonly Finished[]
   }
   omitted.push(...omittedLists.filter((earlier) => !omitted.includes(earlier)));
   // J111: `omitted` does not say whether a step is missing from `results`, or from `finished`.
-  const namesLists = run.work.hasRulesOf0160 && step.onFailure === true && omitted.length > 0;
+  const namesLists = step.onFailure === true && omitted.length > 0 && !namesNoListsInOlderLog(run);
   const { failedStep, error, isCancelled } = run.record;
   const failure = { step: failedStep, message: error, ...(isCancelled && { cancelled: true }) };
   return [
@@ -170,3 +171,20 @@ export function jobData({ each }: JobStep, shared: JobData, index: number, eleme
   const own = each === null ? "" : `,"index":${index},${element}`;
   return { text: `{${shared.text}${own}}`, bytes: shared.bytes + utf8Length(own) + 2 };
 }
+
+// --- logs from before 0.16.0, which must replay as they did then ---
+
+/** Before 0.3.0, long numbers were rounded in a value whose list was left out. */
+const roundsNumbersInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;
+
+/** Before 0.3.0, each job had its own copy of the inputs and results, however large. */
+const sharesNothingInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;
+
+/** Before 0.4.0, a clean-up got no results of the steps that the run's failure had interrupted. */
+const ignoresInterruptionsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf040;
+
+/** Before 0.8.0, a step that had counted parts, but no done one, was taken to have no results. */
+const trustsDoneCountInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf080;
+
+/** Before 0.16.0, the data of a clean-up had no `omittedFromFinished`. */
+const namesNoListsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf0160;

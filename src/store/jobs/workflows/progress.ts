@@ -72,7 +72,7 @@ export function advance(run: OpenRun): void {
 
 /** J40: completes cancelled steps whose jobs all finished, before `onFailure` steps read them. False: budget spent. */
 function completeFinishedSteps(run: OpenRun): boolean {
-  if (!run.isFailing || !run.work.hasRulesOf040) return true;
+  if (!run.isFailing || ignoresInterruptionsInOlderLog(run)) return true;
   for (const step of run.definitions) {
     const before = run.step(step.name);
     if (step.type === "jobs") completeIfFinished(run, step);
@@ -96,8 +96,9 @@ function skip(run: OpenRun, step: StepDefinition): void {
 
 /** J31, J107: a run whose clean-up is incomplete says so. It ends as failed, because only that state calls an operator. */
 function endCleanUp(run: OpenRun): void {
+  if (isLogBefore0160(run)) return endCleanUpInOlderLog(run);
   const { error: cause, isCancelled } = run.record;
-  const incomplete = (run.work.hasRulesOf0160 ? run.definitions : []).filter(isCleanUp).find(({ name }) => {
+  const incomplete = run.definitions.filter(isCleanUp).find(({ name }) => {
     const { state, skipped, error } = run.step(name);
     return state === "failed" || (skipped && error !== null);
   });
@@ -115,7 +116,7 @@ function stopStep(run: OpenRun, step: StepDefinition): void {
 /** Fails the run, after its steps with `onFailure` if it has any. @param failedStep null if the deadline has passed. */
 export function fail(run: OpenRun, failedStep: string | null, error: string): void {
   if (!run.definitions.some(isCleanUp)) return endRun(run, "failed", error);
-  for (const step of run.work.hasRulesOf040 ? run.definitions : []) {
+  for (const step of ignoresInterruptionsInOlderLog(run) ? [] : run.definitions) {
     const { state, open } = run.step(step.name);
     if (step.type === "jobs" && isInPhase(run, step) && state !== "done")
       run.changeStep(step.name, { interrupted: open });
@@ -127,8 +128,24 @@ export function fail(run: OpenRun, failedStep: string | null, error: string): vo
 
 /** Ends the run, and cancels its waiting and running jobs in the same command. */
 export function endRun(run: OpenRun, state: Exclude<RunState, "running">, error: string | null): void {
-  if (run.isFailing && run.work.hasRulesOf0160) wakeFollowers(run);
+  if (run.isFailing && !wakesNoFollowersInOlderLog(run)) wakeFollowers(run);
   for (const step of run.definitions) stopStep(run, step);
   run.change({ state, error, endedAt: run.work.now, wakeAt: null });
   retireOldRuns(run.work, run.name.workflow, state);
+}
+
+// --- logs from before 0.16.0, which must replay as they did then ---
+
+/** Before 0.4.0, a failure did not note which steps it interrupted, and none of them was completed later. */
+const ignoresInterruptionsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf040;
+
+/** Before 0.16.0, no run waited for the end of another run's clean-up. */
+const wakesNoFollowersInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf0160;
+
+const isLogBefore0160 = (run: OpenRun): boolean => !run.work.hasRulesOf0160;
+
+/** Before 0.16.0, a run did not say that its clean-up was incomplete. */
+function endCleanUpInOlderLog(run: OpenRun): void {
+  if (run.record.isCancelled) endRun(run, "cancelled", null);
+  else endRun(run, "failed", run.record.error);
 }

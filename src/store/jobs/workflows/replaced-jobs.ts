@@ -11,14 +11,13 @@ import { partForm, type ReplacedStep } from "./record.ts";
 /** Records where the step's failed jobs are. Must be called before a retry resets the step. */
 export function noteReplacedJobs(run: OpenRun, step: StepDefinition): void {
   const { round, parts, failed } = run.step(step.name);
-  if (!run.work.hasRulesOf080 || step.type !== "jobs" || failed === 0) return;
+  if (leavesDeadJobsInOlderLog(run) || step.type !== "jobs" || failed === 0) return;
   run.change({ replaced: [...run.record.replaced, { step: step.name, queue: step.queue, round, parts, failed }] });
 }
 
 /** @returns false if the command's budget is spent, so that a timer must continue (J7). */
 export function cancelReplacedJobs(run: OpenRun): boolean {
-  // L3: a restored backup can have `replaced` below semantics 10.
-  if (!run.work.hasRulesOf080) return true;
+  if (leavesDeadJobsInOlderLog(run)) return true;
   const left = [...run.record.replaced];
   for (let step = left.pop(); step !== undefined; step = left.pop()) {
     const rest = examineLastPart(run, step);
@@ -38,3 +37,8 @@ function examineLastPart({ work, name }: OpenRun, step: ReplacedStep): ReplacedS
   if (job?.state === "dead") abort(work, work.queue(step.queue), part.job, job);
   return { ...step, parts: index, failed: step.failed - 1 };
 }
+
+// --- logs from before 0.8.0, which must replay as they did then ---
+
+/** Before 0.8.0, a retry cancelled no dead jobs, even if the run had `replaced` from a restored backup (L3). */
+const leavesDeadJobsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf080;

@@ -30,13 +30,13 @@ export function retireOldRuns(work: JobWork, workflow: string, state: RunState):
 /** J33: true if a new run may take this run's deduplication key, because it was cancelled or is past its retention. */
 export function isKeyFree(run: OpenRun): boolean {
   const { work, record } = run;
-  if (!work.hasJobRows || record.state === "running") return false;
+  if (freesNoKeyInOlderLog(work) || record.state === "running") return false;
   return keptUntil(record) <= work.now || (record.state === "cancelled" && !isCleanedUp(run));
 }
 
 /** Such a run keeps its key. A repeated request would ship the refunded order, as the bank ignores the second payment. */
 const isCleanedUp = (run: OpenRun): boolean =>
-  run.work.hasRulesOf0160 && run.record.state === "cancelled" && hasCleanUpBegun(run);
+  !ignoresCleanUpInOlderLog(run) && run.record.state === "cancelled" && hasCleanUpBegun(run);
 
 function retire(work: JobWork, name: RunName | null): void {
   // Skips a run that this command has changed, because `keysAfter` would miss its new keys.
@@ -69,3 +69,11 @@ export function deleteSome(run: OpenRun): void {
     if (keys.length < keysAtOnce) return run.remove();
   } while (!work.isSpent);
 }
+
+// --- logs from before 0.16.0, which must replay as they did then ---
+
+/** Before 0.3.0, a run kept its key until it was deleted. */
+const freesNoKeyInOlderLog = (work: JobWork): boolean => !work.hasJobRows;
+
+/** Before 0.16.0, a cancelled run gave up its key even if its clean-up had begun. */
+const ignoresCleanUpInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf0160;

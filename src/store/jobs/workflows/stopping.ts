@@ -15,7 +15,7 @@ import type { AttemptReport } from "../queues/job-commands.ts";
 export function cancelJob(run: OpenRun, queue: string, job: JobName): void {
   const { work } = run;
   cancel(work, { queue, job });
-  if (!work.hasRulesOf040 || work.job(queue, job)?.state !== "running") return;
+  if (awaitsNoStopInOlderLog(work) || work.job(queue, job)?.state !== "running") return;
   work.put(stoppingKey(run.name, job), queue);
   run.change({ stopping: run.record.stopping + 1 });
 }
@@ -26,7 +26,7 @@ export function cancelJob(run: OpenRun, queue: string, job: JobName): void {
  */
 export function keepForCleanUp(work: JobWork, { queue, job, update }: AttemptReport): boolean {
   const record = work.job(queue, job);
-  if (!work.hasRulesOf040 || update.type !== "done" || !record?.part) return false;
+  if (awaitsNoStopInOlderLog(work) || update.type !== "done" || !record?.part) return false;
   const run = OpenRun.withId(work, record.part.run);
   if (run === null || run.step(record.part.step).interrupted === null) return false;
   abort(work, work.queue(queue), job, { ...record, result: update.result ?? "null" });
@@ -46,7 +46,7 @@ export function noteStopped(run: OpenRun, job: JobName): boolean {
 const stillStopping = (work: JobWork, ids: readonly string[]): readonly string[] =>
   ids.filter((id) => {
     const run = OpenRun.withId(work, id);
-    return run !== null && (run.record.stopping > 0 || (work.hasRulesOf0160 && run.isFailing));
+    return run !== null && (run.record.stopping > 0 || (run.isFailing && !awaitsNoCleanUpInOlderLog(work)));
   });
 
 /** Forgets the replaced runs that have stopped. @returns true if the run must not start or continue a step yet. */
@@ -57,8 +57,9 @@ export function waitsForStops(run: OpenRun): boolean {
 
 /** The runs that a new run must wait for: those that it replaces, and those that they were still waiting for. */
 export function runsToFollow(work: JobWork, replaced: readonly OpenRun[]): readonly string[] {
+  if (awaitsNoStopInOlderLog(work)) return [];
   const ids = replaced.flatMap(({ name, record }) => [runId(name), ...record.follows]);
-  return work.hasRulesOf040 ? stillStopping(work, [...new Set(ids)]) : [];
+  return stillStopping(work, [...new Set(ids)]);
 }
 
 export const followersOf = ({ work, name }: OpenRun): readonly string[] =>
@@ -68,3 +69,11 @@ export const followersOf = ({ work, name }: OpenRun): readonly string[] =>
 export function wakeFollowers(run: OpenRun): void {
   for (const id of followersOf(run)) OpenRun.withId(run.work, id)?.change({ wakeAt: run.work.now });
 }
+
+// --- logs from before 0.16.0, which must replay as they did then ---
+
+/** Before 0.4.0, no run waited for a cancelled job to stop, or kept its result. */
+const awaitsNoStopInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+
+/** Before 0.16.0, a run did not wait for the clean-up of the run that it replaced. */
+const awaitsNoCleanUpInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0160;
