@@ -157,7 +157,7 @@ export class JobOperations {
       case "cancel":
       case "retry":
         // J36: a deleted job whose attempt still runs counts as missing. Only a forced cancel (`abort`) reaches it.
-        if (!hidesNoJobInOlderLog(work) && work.job(command.queue, command.job)?.voidedBy === "deletion")
+        if (hidesDeletedJobs(work) && work.job(command.queue, command.job)?.voidedBy === "deletion")
           return { type: "changed", state: null };
         return command.type === "cancel" ? cancel(work, command) : retry(work, command);
       case "promote":
@@ -183,4 +183,4 @@ export class JobOperations {
 // --- logs from before 0.4.0, which must replay as they did then ---
 
 /** Before 0.4.0, a cancel or retry did not check whether its job was being deleted. */
-const hidesNoJobInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const hidesDeletedJobs = (work: JobWork): boolean => work.hasRulesOf040;

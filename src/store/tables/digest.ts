@@ -53,7 +53,7 @@ export function digestOf(tables: StoreTables): string {
   if (newest === null) return hash.hex();
   hash.add("store", newest.slot, newest.revision, newest.stamp);
   if (compaction.compacted > 0) hash.add("compacted", compaction.compacted);
-  if (!omitsSemanticsInOlderLog(tables)) hash.add("semantics", semantics.newest);
+  if (includesSemantics(tables)) hash.add("semantics", semantics.newest);
   addKeys(hash, tables);
   addLeases(hash, tables);
   addJobRows(hash, tables);
@@ -133,4 +133,4 @@ function addLeases(hash: Hash, { leases }: StoreTables): void {
 // --- logs from before 0.2.0, which must replay as they did then ---
 
 /** In 0.1.0, the digest did not include the semantics. */
-const omitsSemanticsInOlderLog = ({ semantics }: StoreTables): boolean => semantics.newest <= oldestSemantics;
+const includesSemantics = ({ semantics }: StoreTables): boolean => semantics.newest > oldestSemantics;

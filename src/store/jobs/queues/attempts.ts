@@ -36,7 +36,7 @@ type Of<Type extends QueueJobCommand["type"]> = Extract<QueueJobCommand, { reado
 
 export function report(work: JobWork, command: Of<"report">, leases: Leases, context: BatchContext): QueueResult {
   const { reports } = command;
-  const effects = work.hasJobRows && !mayRepeatUnhashed(work, command) ? hashOfEffects(command) : "";
+  const effects = hashesEffects(work) && !mayRepeatUnhashed(work, command) ? hashOfEffects(command) : "";
   const answers = reports.map((one) => reportOne(work, one, effects, leases, context));
   const queues = new Map(reports.map(({ queue }) => [queue, work.queue(queue)]));
   for (const queue of queues.values()) work.forgetOld(queue, 2 * reports.length);
@@ -74,7 +74,7 @@ function reportOne(
   if (record.state === "running" && !work.runsUnder(record, token)) return "lost";
   const lease = leaseOfClaim(name, revision(token));
   // Any report renews the lease, which all jobs of the claim share.
-  const renews = work.hasJobRows ? leases.get(lease) !== null : record.state === "running" && update.type === "beat";
+  const renews = isBefore030(work) ? renewsInOlderLog(record, update) : leases.get(lease) !== null;
   if (renews) leases.renew(lease, {}, context);
   // J2: a result with other effects than the stored result is not a repetition, so it is rejected.
   if (record.state !== "running" && effects !== "" && effects !== record.effects) return "lost";
@@ -82,8 +82,8 @@ function reportOne(
   const queue = work.queue(name);
   // The deadline is checked here, too, because the queue's timer may be late.
   const isOverdue = record.deadline > 0 && record.deadline <= work.now;
-  const missedTimeout = isOverdue && !isStopping(record) && update.type !== "done" && !mayBeLateInOlderLog(work);
-  const isSpared = isUnstarted(update) && !sparesNoneInOlderLog(work);
+  const missedTimeout = isOverdue && !isStopping(record) && update.type !== "done" && enforcesDeadlines(work);
+  const isSpared = isUnstarted(update) && sparesUnstarted(work);
   if (update.type !== "beat" && !isSpared && (record.voidedBy !== null || missedTimeout)) {
     // J36: the attempt has timed out or its job was deleted, so the report only confirms that the worker has stopped.
     const stack = update.type === "failed" ? update.stack : undefined;
@@ -155,7 +155,7 @@ function refused(
 
 /** The job waits again, and the attempt does not count. */
 function release(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
-  const readyAt = work.hasJobRows ? record.readyAt : 0;
+  const readyAt = keepsReadyTime(work) ? record.readyAt : 0;
   end(work, queue, job, afterwards(work, { ...record, attempts: record.attempts - 1, readyAt }));
 }
 
@@ -224,7 +224,7 @@ function failed(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord
     return end(work, queue, job, { ...record, errors, state: "dead", startedAt: 0, endedAt: now });
   }
   const pauseMs = afterMs ?? retryPause(queue.settings.backoff, job, record.attempts);
-  if (!notesNoCallInOlderLog(work) && !record.cancelling && isInvalidCall(record, failure.message, pauseMs))
+  if (notesInvalidCalls(work) && !record.cancelling && isInvalidCall(record, failure.message, pauseMs))
     noteInvalidCall(queue, job);
   delay(work, queue, job, { ...record, errors }, pauseMs);
 }
@@ -238,7 +238,7 @@ function noteInvalidCall(queue: OpenQueue, job: JobName): void {
 /** Ends the attempt, and lets the job wait for its next one. J11: an ordered group waits with it. */
 function delay(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord, pauseMs: number): void {
   const after = afterwards(work, { ...record, readyAt: pauseMs === 0 ? 0 : work.now + pauseMs });
-  if (work.hasJobRows && isOrdered(queue) && pauseMs > 0 && after.state === "waiting")
+  if (holdsGroups(work) && isOrdered(queue) && pauseMs > 0 && after.state === "waiting")
     holdGroup(work, queue, record.group, job);
   return end(work, queue, job, after);
 }
@@ -261,7 +261,7 @@ export function passDeadlines(work: JobWork, queue: OpenQueue): void {
 
 /** Tells the attempt to stop, or ends it if it was told so before. @returns its record if it still runs. */
 function passDeadline(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): JobRecord | null {
-  if (!isStopping(record) && !endsAtDeadlineInOlderLog(work))
+  if (!isStopping(record) && tellsToStopFirst(work))
     return tellToStop(work, queue, job, record, { voidedBy: "timeout" });
   failed(work, queue, job, { ...record, token: 0 }, overdueFailure(record));
   return null;
@@ -379,7 +379,7 @@ export function retryJob(work: JobWork, queue: OpenQueue, job: JobName, record: 
   // `createdAt` is reset, so that `startWithinMs` counts from the retry.
   const again = { state: "waiting", attempts: 0, createdAt: work.now, readyAt: 0, endedAt: 0, refusedAt: 0 } as const;
   const movedAt = marksNoRetryInOlderLog(work) ? 0 : work.at;
-  const token = work.hasJobRows ? 0 : record.token;
+  const token = clearsToken(work) ? 0 : record.token;
   work.write(queue, job, record, { ...record, ...again, movedAt, token, startedAt: 0 });
   work.list(queue, record.group);
 }
@@ -389,22 +389,22 @@ export const publicState = ({ state, cancelling }: JobRecord): ChangedState => (
 // --- logs from before 0.17.0, which must replay as they did then ---
 
 /** Before 0.17.0, a queue did not note the jobs that wait after an invalid call. */
-const notesNoCallInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0170;
+const notesInvalidCalls = (work: JobWork): boolean => work.hasRulesOf0170;
 
 /** Before 0.6.0, an attempt whose handler had not begun was treated like any other. */
-const sparesNoneInOlderLog = (work: JobWork): boolean => !work.hasRulesOf060;
+const sparesUnstarted = (work: JobWork): boolean => work.hasRulesOf060;
 
 /** Before 0.4.0, the effects of a repeated report were hashed even if its job was stored as a key. */
 const alwaysHashesInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
 
 /** Before 0.4.0, a failure or release after the deadline counted as reported, unless the timer came first. */
-const mayBeLateInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const enforcesDeadlines = (work: JobWork): boolean => work.hasRulesOf040;
 
 /** Before 0.4.0, a job did not record when and how the push URL had refused it. */
 const forgetsRefusalInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
 
 /** Before 0.4.0, an attempt failed at its deadline, and was not told to stop first. */
-const endsAtDeadlineInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const tellsToStopFirst = (work: JobWork): boolean => work.hasRulesOf040;
 
 /** Before 0.4.0, a job did not record the key that was taken from it. */
 const forgetsLostKeyInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
@@ -423,3 +423,21 @@ function cancelBefore7(work: JobWork, queue: OpenQueue, job: JobName, record: Jo
   work.write(queue, job, record, { ...record, cancelling: true, deadline }, lease);
   if (deadline > 0) tendBy(work, queue, deadline);
 }
+
+/** Before 0.3.0, a repeated report was not compared with the effects of the first one. */
+const hashesEffects = (work: JobWork): boolean => work.hasJobRows;
+
+const isBefore030 = (work: JobWork): boolean => !work.hasJobRows;
+
+/** Before 0.3.0, only the heartbeat of a running job renewed the lease. */
+const renewsInOlderLog = (record: JobRecord, update: AttemptReport["update"]): boolean =>
+  record.state === "running" && update.type === "beat";
+
+/** Before 0.3.0, a released job lost the time at which it had become ready. */
+const keepsReadyTime = (work: JobWork): boolean => work.hasJobRows;
+
+/** Before 0.3.0, an ordered group did not wait for the retry of its job. */
+const holdsGroups = (work: JobWork): boolean => work.hasJobRows;
+
+/** Before 0.3.0, a retried job kept the token of its last attempt. */
+const clearsToken = (work: JobWork): boolean => work.hasJobRows;

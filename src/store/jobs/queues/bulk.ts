@@ -34,7 +34,7 @@ export function isDoomed({ state }: OpenQueue, job: JobName, record: JobRecord):
 
 /** Deletes a job. Its workflow run, if any, sees it as cancelled. J36: a running job stays until its attempt ends. */
 export function deleteJob(work: JobWork, queue: OpenQueue, job: JobName, record: JobRecord): void {
-  if (record.state === "running" && !deletesAtOnceInOlderLog(work))
+  if (record.state === "running" && awaitsStopBeforeDeletion(work))
     tellToStop(work, queue, job, record, { cancelling: true, voidedBy: "deletion" });
   else work.forget(queue, job, isEnded(record.state) ? record : abort(work, queue, job, record));
 }
@@ -92,4 +92,4 @@ function pageOf(
 // --- logs from before 0.4.0, which must replay as they did then ---
 
 /** Before 0.4.0, a running job was deleted without waiting for its worker to stop. */
-const deletesAtOnceInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const awaitsStopBeforeDeletion = (work: JobWork): boolean => work.hasRulesOf040;

@@ -11,7 +11,7 @@ type Add = OfType<QueueJobCommand, "add">;
 
 /** J42: a follow-up job with the same key as the job that adds it takes that key, or it would count as a duplicate. */
 export function withKeyPassedOn(work: JobWork, { queue, job }: AttemptReport, add: Add): Add {
-  const key = add.queue === queue && !passesNoKeyInOlderLog(work) ? (work.job(queue, job)?.key ?? null) : null;
+  const key = add.queue === queue && passesKeysOn(work) ? (work.job(queue, job)?.key ?? null) : null;
   const heir = key === null ? undefined : add.jobs.find((one) => one.key === key);
   return { ...add, jobs: add.jobs.map((one) => (one === heir ? { ...one, replaces: true } : one)) };
 }
@@ -50,4 +50,4 @@ function addDead(work: JobWork, queue: OpenQueue, job: NewJob, holder: string): 
 const dropsConflictsInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0150;
 
 /** Before 0.4.0, a follow-up job did not take over the key of the job that added it. */
-const passesNoKeyInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const passesKeysOn = (work: JobWork): boolean => work.hasRulesOf040;

@@ -68,7 +68,7 @@ export function holdGroup(work: QueueWork, queue: OpenQueue, name: string, job: 
 
 /** Unblocks the group if this job has blocked it. The caller must call `work.list`. */
 export function endHold(work: QueueWork, queue: OpenQueue, name: string, job: string): void {
-  const group = work.hasJobRows ? work.group(queue, name) : null;
+  const group = holdsGroups(work) ? work.group(queue, name) : null;
   if (group?.retry === job) work.setGroup(queue, name, { ...group, retry: null });
 }
 
@@ -153,3 +153,8 @@ function firstOfEach(first: (from: number) => Placed | null, priorityOf: (rank: 
   for (let one = first(0); one !== null; one = first(priorityOf(one.rank) + 1)) found.push(one);
   return found;
 }
+
+// --- logs from before 0.3.0, which must replay as they did then ---
+
+/** Before 0.3.0, no job blocked its group. */
+const holdsGroups = (work: QueueWork): boolean => work.hasJobRows;

@@ -11,7 +11,7 @@ import type { AddedJob, IgnoredField, NewJob } from "./job-commands.ts";
 
 /** True if `job` is not added, because the job `known` keeps the key. */
 export function keepsKey(work: JobWork, queue: OpenQueue, known: JobName | KeptKey, job: NewJob): boolean {
-  if (!work.hasJobRows) return true;
+  if (!mayFreeKeys(work)) return true;
   if (typeof known !== "string") return job.replaces !== true && known.until > work.now && !isFreeingKeys(queue.state);
   const record = job.replaces === true ? null : work.job(queue.name, known);
   if (record === null || record.cancelling || record.lostKey !== null || isDoomed(queue, known, record)) return false;
@@ -26,7 +26,7 @@ export function notAdded(work: JobWork, queue: OpenQueue, known: JobName | KeptK
   const record = work.job(queue.name, known);
   const isSame = record !== null && isSameJob(work, queue, known, record, job);
   const added = { job: known, created: false, conflict: !isSame };
-  return isSame && work.hasJobRows
+  return isSame && describesExisting(work)
     ? { ...added, existing: { state: record.state, ignored: ignoredOf(delayOf(record), record.attemptsMax, job) } }
     : added;
 }
@@ -38,9 +38,9 @@ function notAddedForKept(work: JobWork, { name, digest, limit }: KeptKey, job: N
 
 function isSameJob(work: JobWork, queue: OpenQueue, known: JobName, record: JobRecord, job: NewJob): boolean {
   if (record.group !== job.group || record.priority !== job.priority) return false;
-  if (!work.hasJobRows && record.dataBytes !== utf8Length(job.data)) return false;
+  if (!comparesValues(work) && record.dataBytes !== utf8Length(job.data)) return false;
   const data = work.dataOf(queue.name, known, record);
-  return data === job.data || (work.hasJobRows && sameJson(data, job.data, work.comparable));
+  return data === job.data || (comparesValues(work) && sameJson(data, job.data, work.comparable));
 }
 
 const delayOf = (record: JobRecord): number =>
@@ -57,3 +57,14 @@ function ignoredOf(
     ...(attemptsMax === knownAttempts ? [] : (["attempts"] as const)),
   ];
 }
+
+// --- logs from before 0.3.0, which must replay as they did then ---
+
+/** Before 0.3.0, a job kept its key until it was deleted. */
+const mayFreeKeys = (work: JobWork): boolean => work.hasJobRows;
+
+/** Before 0.3.0, the answer did not describe the job that has the key. */
+const describesExisting = (work: JobWork): boolean => work.hasJobRows;
+
+/** Before 0.3.0, two jobs had the same data only if their JSON texts were identical. */
+const comparesValues = (work: JobWork): boolean => work.hasJobRows;

@@ -36,11 +36,8 @@ export function applyToQueue(work: JobWork, command: QueueCommand): QueueResult 
 
 /** Replaces all settings, but does not resume a paused queue. */
 export function configure(work: JobWork, name: string, settings: QueueSettings): QueueResult {
-  if (work.hasJobRows) return update(work, work.queue(name), { ...settings, paused: work.queue(name).settings.paused });
-  work.put(settingsKey(name), packSettings(settings));
-  // Opening the queue makes `work.finish` update its timers.
-  work.queue(name);
-  return { type: "configured" };
+  if (isBefore030(work)) return configureInOlderLog(work, name, settings);
+  return update(work, work.queue(name), { ...settings, paused: work.queue(name).settings.paused });
 }
 
 function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>): QueueResult {
@@ -52,7 +49,7 @@ function update(work: JobWork, queue: OpenQueue, changes: Partial<QueueSettings>
   work.put(settingsKey(queue.name), packSettings(settings));
   // New settings may change what the push URL accepts, so earlier refusals and successes are forgotten.
   queue.state = { ...queue.state, pushBackoff: null, pushAccepted: 0 };
-  if (isPaused(settings) !== isPaused(before) && !notesNoPauseInOlderLog(work))
+  if (isPaused(settings) !== isPaused(before) && recordsPauses(work))
     queue.state = withPause(queue.state, isPaused(settings), work.now);
   if (settings.rate === null) queue.state = { ...queue.state, starts: newQueue.starts };
   // Rate-limited groups are sorted by the job start that blocks them. A higher rate changes which, so counts restart.
@@ -76,7 +73,7 @@ function makeStrict(work: JobWork, queue: OpenQueue, url: string): void {
 function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk">): QueueResult | "busy" {
   if (queue.state.bulk.length >= limits.jobs.bulkChanges) return "busy";
   const jobs = countIn(queue.state, state);
-  const isCounted = action === "retry" && !countsNoRetriesInOlderLog(work);
+  const isCounted = action === "retry" && countsBulkRetries(work);
   const change = { action, state, revision: work.at, at: work.now, after: null, ...(isCounted && { retried: 0 }) };
   const { bulkRetries } = queue.state;
   queue.state = { ...queue.state, bulk: [...queue.state.bulk, change] };
@@ -97,7 +94,17 @@ function beginBulk(work: JobWork, queue: OpenQueue, { action, state }: Of<"bulk"
 // --- logs from before 0.5.0, which must replay as they did then ---
 
 /** Before 0.5.0, a queue did not record its pauses, so paused time counted for `startWithinMs`. */
-const notesNoPauseInOlderLog = (work: JobWork): boolean => !work.hasRulesOf050;
+const recordsPauses = (work: JobWork): boolean => work.hasRulesOf050;
 
 /** Before 0.4.0, a bulk retry did not count the jobs that it retried. */
-const countsNoRetriesInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const countsBulkRetries = (work: JobWork): boolean => work.hasRulesOf040;
+
+const isBefore030 = (work: JobWork): boolean => !work.hasJobRows;
+
+/** Before 0.3.0, the settings were stored as they came. */
+function configureInOlderLog(work: JobWork, name: string, settings: QueueSettings): QueueResult {
+  work.put(settingsKey(name), packSettings(settings));
+  // Opening the queue makes `work.finish` update its timers.
+  work.queue(name);
+  return { type: "configured" };
+}

@@ -87,7 +87,7 @@ export function claimJobs(
   const queue = work.queue(name);
   makeReady(work, queue);
   lookAtParked(work, queue);
-  if (work.hasJobRows) freeGroups(work, queue);
+  if (holdsGroups(work)) freeGroups(work, queue);
   const { leaseMs, timeoutMs } = queue.settings;
   const deadline = timeoutMs === null ? 0 : work.now + timeoutMs;
   const jobs: JobName[] = [];
@@ -96,7 +96,7 @@ export function claimJobs(
   let ended = 0;
   let isLeft = false;
   while (jobs.length < max && queueAllowsAt(queue) <= work.now && ended < limits.jobs.jobsMovedPerClaim) {
-    const found = work.hasJobRows ? nextJob(work, queue) : nextJobIn020(work, queue);
+    const found = isBefore030(work) ? nextJobIn020(work, queue) : nextJob(work, queue);
     if (found === null) break;
     // While a push URL refuses jobs, `probeFor` picks the job to try. That reads many jobs, so a claim does it once.
     const { job, record } = ended === 0 ? probeFor(work, queue, found) : found;
@@ -133,7 +133,7 @@ export function claimJobs(
   // Ending an expired job may make its workflow add another job, so the worker should ask again at once.
   if (jobs.length === 0 && ended > 0) return { ...answer, next: work.now };
   if (jobs.length === 0) return { ...answer, next: nextTime(work, queue) };
-  return { ...answer, next: null, ...(timeoutMs !== null && !omitsTimeoutInOlderLog(work) ? { timeoutMs } : {}) };
+  return { ...answer, next: null, ...(timeoutMs !== null && reportsTimeout(work) ? { timeoutMs } : {}) };
 }
 
 /** Moves the delayed jobs whose time has come to the ready jobs, in the order of their times. */
@@ -202,10 +202,10 @@ function serve(work: JobWork, queue: OpenQueue, group: string): void {
   work.list(queue, group, queue.state.turn);
 }
 
-function isTooOld({ hasJobRows, now }: JobWork, { settings, state }: OpenQueue, record: JobRecord): boolean {
-  if (hasJobRows ? hasStarted(record) : record.attempts > 0) return false;
+function isTooOld(work: JobWork, { settings, state }: OpenQueue, record: JobRecord): boolean {
+  if (isBefore030(work) ? hasStartedInOlderLog(record) : hasStarted(record)) return false;
   const since = waitsSince(record);
-  return now > since + pausedMsSince(state, since) + settings.startWithinMs;
+  return work.now > since + pausedMsSince(state, since) + settings.startWithinMs;
 }
 
 const expired = (at: number) => ({
@@ -226,4 +226,12 @@ function nextTime(work: JobWork, queue: OpenQueue): number | null {
 const lacksStartTimeInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
 
 /** Before 0.4.0, the answer to a claim did not name the queue's timeout. */
-const omitsTimeoutInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
+const reportsTimeout = (work: JobWork): boolean => work.hasRulesOf040;
+
+/** Before 0.3.0, no job blocked its group. */
+const holdsGroups = (work: JobWork): boolean => work.hasJobRows;
+
+const isBefore030 = (work: JobWork): boolean => !work.hasJobRows;
+
+/** Before 0.3.0, a job had started only if one of its attempts counted. */
+const hasStartedInOlderLog = (record: JobRecord): boolean => record.attempts > 0;

@@ -21,7 +21,7 @@ export function delayUntilStopped(work: JobWork, earlier: string, queueName: str
   work.write(work.queue(name.queue), name.job, stopping, { ...stopping, replacedBy: jobId(queueName, job) });
   work.write(queue, job, record, {
     ...record,
-    isReplacement: !marksNoReplacementInOlderLog(work),
+    isReplacement: marksReplacements(work),
     readyAt: Math.max(record.readyAt, stopping.deadline),
   });
   work.list(queue, record.group);
@@ -31,4 +31,4 @@ export function delayUntilStopped(work: JobWork, earlier: string, queueName: str
 // --- logs from before 0.5.0, which must replay as they did then ---
 
 /** Before 0.5.0, a job did not record that a schedule had delayed it. */
-const marksNoReplacementInOlderLog = (work: JobWork): boolean => !work.hasRulesOf050;
+const marksReplacements = (work: JobWork): boolean => work.hasRulesOf050;

@@ -14,8 +14,7 @@ import { timeText, type Wait, type WaitsWanted } from "./wait.ts";
 
 /** @returns the waits of each name: at most one for a job, and one for each open step of a run. */
 export function findWaits(tables: JobTables, { of, owner, names }: WaitsWanted, now: number): readonly Wait[][] {
-  // Semantics below 7 do not keep `claimableAt`.
-  if (tables.semantics.newest < logSemantics.jobRulesOf040) return [];
+  if (lacksClaimableAtInOlderLog(tables)) return [];
   if (of === "runs") {
     const runs = new RunWaits(tables, now);
     return names.map((run) => runs.ofRun({ workflow: owner, run }));
@@ -85,3 +84,8 @@ class RunWaits {
       : { reason: "running", queue, job, message: `Attempt ${record.attempts} at the job ${job} is running.` };
   }
 }
+
+// --- logs from before 0.4.0 ---
+
+/** Before 0.4.0, a queue did not store since when a job could start. The reasons of its waits need that time. */
+const lacksClaimableAtInOlderLog = ({ semantics }: JobTables): boolean => semantics.newest < logSemantics.jobRulesOf040;

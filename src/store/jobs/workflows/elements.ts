@@ -84,7 +84,7 @@ export class Elements {
     const text = part?.result ?? this.#run.resultOf(source);
     const whole = parseJson(text);
     this.#parsed = { result, value: valueAt(whole, fields) };
-    if (!roundsNumbersInOlderLog(this.#run)) keepDigits(whole, text);
+    if (keepsLongNumbers(this.#run)) keepDigits(whole, text);
     return this.#parsed.value;
   }
 
@@ -96,4 +96,4 @@ export class Elements {
 // --- logs from before 0.3.0, which must replay as they did then ---
 
 /** Before 0.3.0, long numbers in an element were rounded. */
-const roundsNumbersInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;
+const keepsLongNumbers = (run: OpenRun): boolean => run.work.hasJobRows;

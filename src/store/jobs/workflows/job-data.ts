@@ -51,7 +51,7 @@ export function sharedData(run: OpenRun, step: JobStep): JobData {
   // Data of up to `jobInlineBytes` is stored inside the job's record, and references in a record are never resolved. So
   // small data contains the inputs and results themselves, instead of references to them.
   if (sharesNothingInOlderLog(run) || bytes <= limits.jobs.jobInlineBytes) return { text, bytes };
-  const isCleanUp = step.onFailure === true && !ignoresInterruptionsInOlderLog(run);
+  const isCleanUp = step.onFailure === true && tracksInterruptions(run);
   // J40: a job whose writes were refused is rerun in the same round, so this step keeps its own copy of the result.
   const embed: Embed = (source, variant, json) =>
     isCleanUp && run.step(source).effectsRefused
@@ -65,7 +65,7 @@ const roomOf = ({ each }: JobStep): number => limits.jobs.joinedBytes - (each ==
 
 /** J40: the results so far of the steps that the run's failure interrupted. Stops reading after `room` bytes. */
 function finishedParts(run: OpenRun, room: number): readonly Finished[] {
-  if (ignoresInterruptionsInOlderLog(run)) return [];
+  if (!tracksInterruptions(run)) return [];
   const finished: Finished[] = [];
   let left = room;
   for (const { name: step } of run.definitions) {
@@ -92,7 +92,7 @@ function mayHaveResults(run: OpenRun, step: string): boolean {
   const { parts, done } = run.step(step);
   if (parts === 0 || done > 0) return true;
   // J95: `done` lacks the results from before a retry that the step has not reached again.
-  return !trustsDoneCountInOlderLog(run) && run.part(step, parts) !== null;
+  return looksForEarlierResults(run) && run.part(step, parts) !== null;
 }
 
 /** J35: refers to one shared copy of a result. It is a copy, as a retry may replace the result while old jobs exist. */
@@ -149,7 +149,7 @@ function sharedFields(run: OpenRun, step: JobStep, finished: readonly Finished[]
   }
   omitted.push(...omittedLists.filter((earlier) => !omitted.includes(earlier)));
   // J111: `omitted` does not say whether a step is missing from `results`, or from `finished`.
-  const namesLists = step.onFailure === true && omitted.length > 0 && !namesNoListsInOlderLog(run);
+  const namesLists = step.onFailure === true && omitted.length > 0 && namesOmittedLists(run);
   const { failedStep, error, isCancelled } = run.record;
   const failure = { step: failedStep, message: error, ...(isCancelled && { cancelled: true }) };
   return [
@@ -181,10 +181,10 @@ const roundsNumbersInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;
 const sharesNothingInOlderLog = (run: OpenRun): boolean => !run.work.hasJobRows;
 
 /** Before 0.4.0, a clean-up got no results of the steps that the run's failure had interrupted. */
-const ignoresInterruptionsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf040;
+const tracksInterruptions = (run: OpenRun): boolean => run.work.hasRulesOf040;
 
 /** Before 0.8.0, a step that had counted parts, but no done one, was taken to have no results. */
-const trustsDoneCountInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf080;
+const looksForEarlierResults = (run: OpenRun): boolean => run.work.hasRulesOf080;
 
 /** Before 0.16.0, the data of a clean-up had no `omittedFromFinished`. */
-const namesNoListsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf0160;
+const namesOmittedLists = (run: OpenRun): boolean => run.work.hasRulesOf0160;

@@ -36,7 +36,7 @@ export function isKeyFree(run: OpenRun): boolean {
 
 /** Such a run keeps its key. A repeated request would ship the refunded order, as the bank ignores the second payment. */
 const isCleanedUp = (run: OpenRun): boolean =>
-  !ignoresCleanUpInOlderLog(run) && run.record.state === "cancelled" && hasCleanUpBegun(run);
+  keepsKeyAfterCleanUp(run) && run.record.state === "cancelled" && hasCleanUpBegun(run);
 
 function retire(work: JobWork, name: RunName | null): void {
   // Skips a run that this command has changed, because `keysAfter` would miss its new keys.
@@ -76,4 +76,4 @@ export function deleteSome(run: OpenRun): void {
 const freesNoKeyInOlderLog = (work: JobWork): boolean => !work.hasJobRows;
 
 /** Before 0.16.0, a cancelled run gave up its key even if its clean-up had begun. */
-const ignoresCleanUpInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf0160;
+const keepsKeyAfterCleanUp = (run: OpenRun): boolean => run.work.hasRulesOf0160;

@@ -46,7 +46,7 @@ export function noteStopped(run: OpenRun, job: JobName): boolean {
 const stillStopping = (work: JobWork, ids: readonly string[]): readonly string[] =>
   ids.filter((id) => {
     const run = OpenRun.withId(work, id);
-    return run !== null && (run.record.stopping > 0 || (run.isFailing && !awaitsNoCleanUpInOlderLog(work)));
+    return run !== null && (run.record.stopping > 0 || (run.isFailing && awaitsCleanUps(work)));
   });
 
 /** Forgets the replaced runs that have stopped. @returns true if the run must not start or continue a step yet. */
@@ -76,4 +76,4 @@ export function wakeFollowers(run: OpenRun): void {
 const awaitsNoStopInOlderLog = (work: JobWork): boolean => !work.hasRulesOf040;
 
 /** Before 0.16.0, a run did not wait for the clean-up of the run that it replaced. */
-const awaitsNoCleanUpInOlderLog = (work: JobWork): boolean => !work.hasRulesOf0160;
+const awaitsCleanUps = (work: JobWork): boolean => work.hasRulesOf0160;
