@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "
 import { join } from "node:path";
 import { CommandError } from "../../src/program/errors.ts";
 import type { Resources } from "../../test/support/measuring/resources.ts";
-import { nodeFlags } from "../../test/sim/twins/process.ts";
+import { nodeFlags } from "../../test/sim/mutants/process.ts";
 import { startChild } from "../child.ts";
 import type { Reply, Request } from "./child.ts";
 import type { Figures } from "./comparison.ts";

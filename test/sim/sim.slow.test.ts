@@ -1,6 +1,6 @@
 /**
  * The short form of `npm run sim`: whole clusters, simulated from some seeds. Not vacuous: values were chosen, every kind
- * of fault really happened, and every checker had something to judge. The broken twins are in `test/sim/twins`.
+ * of fault really happened, and every checker had something to judge. The mutants are in `test/sim/mutants`.
  */
 import { describe, expect, it, vi } from "vitest";
 import { LongTexts } from "../../src/support/storage/long-texts.ts";

@@ -32,7 +32,7 @@ import {
 } from "./chaos/recording.ts";
 import { timesOf } from "./chaos/report.ts";
 import { run, type Options, type Result } from "./chaos/run.ts";
-import { claimed } from "./chaos/twins.ts";
+import { claimed } from "./chaos/mutants.ts";
 
 const never = new Promise<never>(() => undefined);
 const names = ["wnam", "enam", "weur"];
@@ -67,7 +67,7 @@ describe("a short chaos run", () => {
   let result: Result;
   beforeAll(async () => {
     result = await storm(
-      { seed: 32, minutes: 0.3, twin: null },
+      { seed: 32, minutes: 0.3, mutant: null },
       ({ verdict, recording }) =>
         verdict !== "holds" ||
         (acknowledgedIn(recording).length > 100 &&
@@ -103,24 +103,24 @@ describe("a short chaos run", () => {
       if (told.type === "acknowledged") last = Math.max(last, Math.floor(told.revision));
       return { ...write, told };
     });
-    const twin = Object.assign(new Recording(), result.recording, { writes });
-    expect(judgeLinearizability(twin).verdict).toBe("violated");
+    const mutant = Object.assign(new Recording(), result.recording, { writes });
+    expect(judgeLinearizability(mutant).verdict).toBe("violated");
   });
 });
 
 describe("a chaos run with lost storage", () => {
   it("breaks no promise while a region is replaced", { timeout: timeLimitMs }, async () => {
     const hasLost = ({ ledger }: Result): boolean => timesOf(ledger).has("lost storage");
-    const result = await storm({ seed: 1, minutes: 0.15, twin: null, losesStorage: true }, hasLost);
+    const result = await storm({ seed: 1, minutes: 0.15, mutant: null, losesStorage: true }, hasLost);
     expect(result.findings.filter(({ verdict }) => verdict !== "holds")).toEqual([]);
     expect(hasLost(result)).toBe(true);
   });
 });
 
-describe("a chaos run with a twin", () => {
+describe("a chaos run with a mutant", () => {
   it("ends in a violation", { timeout: timeLimitMs }, async () => {
     const { verdict, findings } = await storm(
-      { seed: 2, minutes: 0.06, twin: "stale-reads" },
+      { seed: 2, minutes: 0.06, mutant: "stale-reads" },
       (result) => result.findings[0]?.verdict === "violated",
     );
     expect(verdict).toBe("violated");
@@ -171,7 +171,7 @@ describe("the command line", () => {
       [["--minutes", "0"], "--minutes must be a number"],
       [["--seed", "1.5"], "--seed must be a whole number"],
       [["--clients", "0"], "--clients must be a whole number from 1 to 64"],
-      [["--twin", "other"], "--twin must be stale-reads or lost-acknowledgement"],
+      [["--mutant", "other"], "--mutant must be stale-reads or lost-acknowledgement"],
       [["--storm", "1"], "Unknown option '--storm'"],
     ] as const) {
       expect(() => readCommandLine(args)).toThrow(UsageError);

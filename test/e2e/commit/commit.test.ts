@@ -11,7 +11,7 @@ import { hasProgram } from "../../support/missing.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const examples = join(root, "examples/python");
 
-const twins = [
+const mutants = [
   {
     mistake: "the state of a new transaction has a ttl, and no instant",
     file: "commit.py",
@@ -67,7 +67,7 @@ describe.skipIf(!hasProgram("python3"))("commit.py", () => {
     expect(await runScenarios(examples)).toMatch(/Ran 8 tests.*\n\nOK\n$/);
   });
 
-  it.each(twins)("the scenarios fail if $mistake", async ({ file, right, wrong, scenario }) => {
+  it.each(mutants)("the scenarios fail if $mistake", async ({ file, right, wrong, scenario }) => {
     const programs = mkdtempSync(join(tmpdir(), "synod-commit-"));
     onTestFinished(() => rmSync(programs, { recursive: true, force: true }));
     cpSync(examples, programs, { recursive: true });

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { freePort, startSynod } from "../etcd/servers.ts";
 import { daemon, type Daemon } from "./programs.ts";
-import { startTwin, type Twin } from "./twins.ts";
+import { startMutant, type Mutant } from "./mutants.ts";
 
 const program = resolve(import.meta.dirname, "../../../src/cli/main.ts");
 
@@ -26,8 +26,8 @@ export class Fixture {
   dnsPort = 0;
   readonly #started: (() => Promise<void>)[] = [];
 
-  /** @param dnsPort 0 for a free one. @param twin a mistake that is made on the way to Synod. */
-  async begin(dnsPort = 0, twin?: Twin): Promise<this> {
+  /** @param dnsPort 0 for a free one. @param mutant a mistake that is made on the way to Synod. */
+  async begin(dnsPort = 0, mutant?: Mutant): Promise<this> {
     this.directory = mkdtempSync(join(tmpdir(), "synod-registry-"));
     try {
       // The launcher inherits it. Without a token, requests with other host names are refused.
@@ -35,8 +35,8 @@ export class Fixture {
       const synod = await startSynod("--checks", "private");
       this.until(async () => synod.stop());
       this.url = synod.url;
-      if (twin !== undefined) {
-        const between = await startTwin(twin, synod.url);
+      if (mutant !== undefined) {
+        const between = await startMutant(mutant, synod.url);
         this.until(async () => between.stop());
         this.url = between.url;
       }
@@ -138,5 +138,5 @@ export interface Setting {
   /** Includes the slow cases, and uses larger counts. */
   readonly long: boolean;
   /** The mistake that the proxy makes. */
-  readonly twin?: Twin;
+  readonly mutant?: Mutant;
 }

@@ -1,6 +1,6 @@
 /**
  * `npm run suite -- services`: runs real Consul and DNS clients against Synod, and prints counts for each. Fails on any
- * wrong answer. Missing clients are listed and skipped. With `--twins` a proxy makes one mistake at a time, and the run
+ * wrong answer. Missing clients are listed and skipped. With `--mutants` a proxy makes one mistake at a time, and the run
  * fails unless a client detects it.
  *
  * The suite is known to pass with npm's `consul` 2.0.1, `python3-consul` 0.7.1, dig 9.18.49, kdig 3.2.6, curl 7.88.1,
@@ -12,13 +12,13 @@ import { applications } from "../applications/all.ts";
 import { endPrograms } from "./programs.ts";
 import { outcomeOf, parts, type Outcome } from "./run.ts";
 import { Fixture } from "./fixture.ts";
-import { twins } from "./twins.ts";
+import { mutants } from "./mutants.ts";
 
 const { values } = parseArgs({
   options: {
     short: { type: "boolean", default: false },
     only: { type: "string", default: "" },
-    twins: { type: "boolean", default: false },
+    mutants: { type: "boolean", default: false },
   },
 });
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -61,16 +61,16 @@ async function clients(): Promise<void> {
 }
 
 async function mistakes(): Promise<void> {
-  for (const twin of twins.filter(({ name }) => name.includes(values.only))) {
-    const part = parts.find(({ client }) => client === twin.client);
-    if (part === undefined) throw new Error(`${twin.name} names no client that could catch it`);
+  for (const mutant of mutants.filter(({ name }) => name.includes(values.only))) {
+    const part = parts.find(({ client }) => client === mutant.client);
+    if (part === undefined) throw new Error(`${mutant.name} names no client that could catch it`);
     fixture = new Fixture();
-    await fixture.begin(0, twin);
-    const { mismatches, skipped } = await outcomeOf(part, { fixture, long: false, twin });
+    await fixture.begin(0, mutant);
+    const { mismatches, skipped } = await outcomeOf(part, { fixture, long: false, mutant });
     await fixture.end();
     const verdict = skipped === null ? (mismatches.length > 0 ? "caught" : "SURVIVED") : "SKIPPED";
     say(
-      `${twin.name.padEnd(30)} ${verdict.padEnd(9)} ${skipped ?? `by ${twin.client}: ${mismatches[0]?.slice(0, 120) ?? ""}`}`,
+      `${mutant.name.padEnd(30)} ${verdict.padEnd(9)} ${skipped ?? `by ${mutant.client}: ${mismatches[0]?.slice(0, 120) ?? ""}`}`,
     );
     if (verdict === "SURVIVED") process.exitCode = 1;
   }
@@ -78,7 +78,7 @@ async function mistakes(): Promise<void> {
 
 for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => void stopped());
 try {
-  await (values.twins ? mistakes() : clients());
+  await (values.mutants ? mistakes() : clients());
 } finally {
   await fixture.end();
   endLaunched();

@@ -11,20 +11,20 @@ import { inNamespace } from "./namespace.ts";
 import { run } from "./programs.ts";
 import { Fixture, deregister, maintain, register, type Backend, type Setting } from "./fixture.ts";
 import { at, listOf, Tally, textsOf, type CheckResult } from "./tally.ts";
-import { twinNamed, type Twin } from "./twins.ts";
+import { mutantNamed, type Mutant } from "./mutants.ts";
 
 const marker = "--inside";
 /** A records contain no port. */
 const metricsPort = 9100;
 
-export async function prometheus(tally: Tally, { long, twin }: Setting): Promise<void> {
-  const args = [marker, ...(long ? ["--long"] : []), ...(twin === undefined ? [] : [twin.name])];
+export async function prometheus(tally: Tally, { long, mutant }: Setting): Promise<void> {
+  const args = [marker, ...(long ? ["--long"] : []), ...(mutant === undefined ? [] : [mutant.name])];
   const said = await inNamespace(import.meta.filename, args, 300_000);
   tally.add(JSON.parse(said) as CheckResult);
 }
 
-async function inside(long: boolean, twin: Twin | undefined): Promise<CheckResult> {
-  const tally = new Tally("prometheus", twin !== undefined);
+async function inside(long: boolean, mutant: Mutant | undefined): Promise<CheckResult> {
+  const tally = new Tally("prometheus", mutant !== undefined);
   const fixture = new Fixture();
   const stopped = async (): Promise<void> => {
     await fixture.end();
@@ -33,7 +33,7 @@ async function inside(long: boolean, twin: Twin | undefined): Promise<CheckResul
   };
   for (const name of ["SIGINT", "SIGTERM"]) process.once(name, () => void stopped());
   try {
-    await fixture.begin(53, twin);
+    await fixture.begin(53, mutant);
     await judged(tally, fixture, long);
   } catch (error) {
     tally.failed(error);
@@ -194,6 +194,6 @@ async function noConsul(tally: Tally, directory: string): Promise<void> {
 
 if (process.argv.includes(marker)) {
   process.stdout.write(
-    `${JSON.stringify(await inside(process.argv.includes("--long"), twinNamed(process.argv.at(-1))))}\n`,
+    `${JSON.stringify(await inside(process.argv.includes("--long"), mutantNamed(process.argv.at(-1))))}\n`,
   );
 }

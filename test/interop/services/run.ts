@@ -40,7 +40,7 @@ export interface Outcome extends CheckResult {
 
 /** Never throws. An error counts as a mismatch. */
 export async function outcomeOf(part: Part, setting: Setting): Promise<Outcome> {
-  const tally = new Tally(part.client, setting.twin !== undefined);
+  const tally = new Tally(part.client, setting.mutant !== undefined);
   const skipped = part.skipped();
   const began = performance.now();
   if (skipped === null) await part.run(tally, setting).catch((error: unknown) => tally.failed(error));

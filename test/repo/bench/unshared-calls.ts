@@ -1,5 +1,5 @@
 /** Preloaded with `--import`: the working tree's gateway no longer lets concurrent requests share a call. */
-import { byUrl, putIn } from "../../sim/twins/apply-edits.ts";
+import { byUrl, putIn } from "../../sim/mutants/apply-edits.ts";
 
 putIn(
   byUrl([

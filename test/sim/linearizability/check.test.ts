@@ -220,7 +220,7 @@ test.each([
   expect(checkStore(withStaleRead(history))).toMatchObject({ type: "violated" });
 });
 
-// The checker's twins use a plain register without revisions, because revisions would reveal the order anyway.
+// The checker's mutants use a plain register without revisions, because revisions would reveal the order anyway.
 
 type CellInput = { readonly type: "write"; readonly value: string } | { readonly type: "read" } | Swap;
 interface Swap {
@@ -247,14 +247,14 @@ const read: CellInput = { type: "read" };
 type CellCalls = readonly Call<CellInput, CellOutput>[];
 const right = (calls: CellCalls): string => checkLinearizable(cell, calls).type;
 
-test("broken twin: real time ignored, a stale read passes", () => {
+test("mutant: real time ignored, a stale read passes", () => {
   const stale: CellCalls = [call(1, 2, write("a"), ""), call(3, 4, write("b"), ""), call(5, 6, read, "a")];
   const timeless = stale.map((call) => ({ ...call, calledAt: 0, returnedAt: 1 }));
   expect(checkLinearizable(cell, timeless).type).toBe("linearizable");
   expect(right(stale)).toBe("violated");
 });
 
-test("broken twin: equal times are treated as ordered", () => {
+test("mutant: equal times are treated as ordered", () => {
   const touching: CellCalls = [call(1, 2, write("a"), ""), call(2, 3, read, "")];
   const shrunk = touching.map((call) => ({
     ...call,
@@ -265,14 +265,14 @@ test("broken twin: equal times are treated as ordered", () => {
   expect(right(touching)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call is treated as not applied", () => {
+test("mutant: an unknown call is treated as not applied", () => {
   const seen: CellCalls = [call(1, 2, write("a")), call(3, 4, read, "a")];
   const known = seen.filter((call) => call.output !== null);
   expect(checkLinearizable(cell, known).type).toBe("violated");
   expect(right(seen)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call is treated as applied", () => {
+test("mutant: an unknown call is treated as applied", () => {
   const swap: CellInput = { type: "swap", from: "z", to: "a" };
   const unneeded: CellCalls = [call(1, 2, write("b"), ""), call(3, 4, swap), call(5, 6, read, "b")];
   const certain = unneeded.map((call) => ({ ...call, output: call.output ?? "" }));
@@ -280,7 +280,7 @@ test("broken twin: an unknown call is treated as applied", () => {
   expect(right(unneeded)).toBe("linearizable");
 });
 
-test("broken twin: an unknown call ends when its client gives up", () => {
+test("mutant: an unknown call ends when its client gives up", () => {
   const late: CellCalls = [call(1, 2, write("a")), call(3, 4, write("b"), ""), call(5, 6, read, "a")];
   const ended = late.map((call) => ({
     ...call,
@@ -304,14 +304,14 @@ test("of two unknown calls that lead to one state, the one that is not needed la
   expect(right([call(2, 3, swap), ...reads])).toBe("violated");
 });
 
-test("broken twin: the cache of tried orders ignores the resulting state", () => {
+test("mutant: the cache of tried orders ignores the resulting state", () => {
   const either: CellCalls = [call(1, 3, write("a"), ""), call(1, 4, write("b"), ""), call(5, 6, read, "a")];
   const forgetful = { ...cell, text: () => "" };
   expect(checkLinearizable(forgetful, either).type).toBe("violated");
   expect(right(either)).toBe("linearizable");
 });
 
-test("broken twin: only the first of several possible states is followed", () => {
+test("mutant: only the first of several possible states is followed", () => {
   const open = {
     ...cell,
     step: (state: string, input: CellInput, output: string | null) =>

@@ -210,7 +210,7 @@ test("the model's counter saves work and changes no verdict", async () => {
 });
 
 /** Wrong preparations and models: the comparison above must find each of them. */
-const twins: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>> = {
+const mutants: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>> = {
   "real time is ignored": (calls) =>
     checkStore(calls.map((call) => ({ ...call, calledAt: 0, returnedAt: call.output === null ? Infinity : 1 }))).type,
   "unknown is never": (calls) => checkStore(calls.filter((call) => call.output !== null)).type,
@@ -234,10 +234,10 @@ const twins: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>
   "each key by itself is the whole store": (calls) => checkRegisters(calls).type,
 };
 
-test.each(Object.keys(twins))("broken twin: %s", async (name) => {
-  const twin = twins[name];
+test.each(Object.keys(mutants))("mutant: %s", async (name) => {
+  const mutant = mutants[name];
   const found = await detailsOf(
-    fc.property(histories(["x", "y"]), (calls) => twin?.(calls) === checkStore(calls).type),
+    fc.property(histories(["x", "y"]), (calls) => mutant?.(calls) === checkStore(calls).type),
     { numRuns: 20_000 },
   );
   expect(found.failed).toBe(true);
@@ -247,7 +247,7 @@ test.each(Object.keys(twins))("broken twin: %s", async (name) => {
 });
 
 /** Wrong models of transactions. Some history must distinguish each from the correct one. */
-const transactionTwins: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>> = {
+const transactionMutants: Readonly<Record<string, (calls: readonly KeyValueCall[]) => string>> = {
   "comparisons are ignored": (calls) => checkTransactions(calls.map((call) => rewritten(call, { compares: [] }))).type,
   "only the first step is done": (calls) =>
     checkTransactions(
@@ -267,7 +267,7 @@ const transactionTwins: Readonly<Record<string, (calls: readonly KeyValueCall[])
     ).type,
 };
 
-/** A twin that random histories rarely expose: it treats the next revision as unmentioned, even if it is mentioned. */
+/** A mutant that random histories rarely expose: it treats the next revision as unmentioned, even if it is mentioned. */
 const careless = (calls: readonly KeyValueCall[]) =>
   named(calls).map((call) => ({ ...call, input: { ...call.input, mentioned: new Set<number>() } }));
 
@@ -326,10 +326,10 @@ test("a failed comparison excludes a revision for an unknown write", () => {
   expect(checkLinearizable(transactionModel(), careless(calls)).type).toBe("linearizable");
 });
 
-test.each(Object.keys(transactionTwins))("broken twin of transactions: %s", async (name) => {
-  const twin = transactionTwins[name];
+test.each(Object.keys(transactionMutants))("mutant of transactions: %s", async (name) => {
+  const mutant = transactionMutants[name];
   const found = await detailsOf(
-    fc.property(histories(["x", "y"], transactional), (calls) => twin?.(calls) === checkTransactions(calls).type),
+    fc.property(histories(["x", "y"], transactional), (calls) => mutant?.(calls) === checkTransactions(calls).type),
     { numRuns: 20_000 },
   );
   expect(found.failed).toBe(true);

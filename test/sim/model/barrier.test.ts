@@ -1,11 +1,11 @@
 /**
  * Checks the production `Barriers` and acceptors in every state within the budgets, while writes are proposed, taken
  * over, trimmed and acknowledged. A read must see every slot acknowledged before it started (R1, R2). The reported age
- * of a state must not be too low (R4). The model's clocks show the highest acknowledged slot. State counts and twins
+ * of a state must not be too low (R4). The model's clocks show the highest acknowledged slot. State counts and mutants
  * are checked as in `log.test.ts`.
  */
-import { barrierTwins } from "./barrier/twins.ts";
-import { checkModels, checkTwins, type Pinned } from "./log/checks.ts";
+import { barrierMutants } from "./barrier/mutants.ts";
+import { checkModels, checkMutants, type Pinned } from "./log/checks.ts";
 
 const served = ["a read is served", "a read must find an acknowledged slot, and does"];
 const comparison = ["two ballots lead at once", "two ballots send different values", "votes differ in one slot"];
@@ -66,4 +66,4 @@ const largeModels: readonly Pinned[] = [
 ];
 
 checkModels("[R1] a read finds what was acknowledged before it", models, largeModels);
-checkTwins("the model of the barrier", barrierTwins);
+checkMutants("the model of the barrier", barrierMutants);

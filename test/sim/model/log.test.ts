@@ -1,11 +1,11 @@
 /**
  * Checks the production `Log` and acceptors in every state within the budgets, with pipelining, takeover and trimming.
  * Each model asserts its number of states. A different number means different behaviour: find the cause before you
- * update it. `SYNOD_MODEL=large` adds the models that take minutes. Every twin must violate its expected invariant.
+ * update it. `SYNOD_MODEL=large` adds the models that take minutes. Every mutant must violate its expected invariant.
  */
-import { checkModels, checkTwins, type Pinned } from "./log/checks.ts";
+import { checkModels, checkMutants, type Pinned } from "./log/checks.ts";
 import { checkReduction } from "./log/reduction.ts";
-import { logTwins } from "./log/twins.ts";
+import { logMutants } from "./log/mutants.ts";
 
 const comparison = ["two ballots send different values", "votes differ in one slot"];
 const duel = ["two ballots lead at once", ...comparison];
@@ -117,5 +117,5 @@ const largeModels: readonly Pinned[] = [
 ];
 
 checkModels("[C2] the log agrees in every state", models, largeModels);
-checkTwins("the model of the log", logTwins);
+checkMutants("the model of the log", logMutants);
 checkReduction({ slots: 1, ballots: [2, 1] });

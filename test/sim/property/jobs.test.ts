@@ -361,7 +361,7 @@ test("[J1] [J2] [J3] [J4] [J36] [J38] [J93] [J94] whatever happens, each job has
         judge.look();
       }
     }),
-    // The twins of jobs rely on these runs, so they are the same each time.
+    // The mutants of jobs rely on these runs, so they are the same each time.
     { numRuns: 100, seed: 1 },
   );
 });

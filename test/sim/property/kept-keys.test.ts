@@ -209,7 +209,7 @@ test("[J98] [J100] a key stays taken for a day after its job or run was deleted,
       }
       judge.checkEnd();
     }),
-    // The twins rely on these runs, so they are the same each time.
+    // The mutants rely on these runs, so they are the same each time.
     { numRuns: 60, seed: 1, endOnFailure: true, ...withErrorInReport },
   );
   const kinds = ["add", "follow", "start"].flatMap((type) => [`${type} taken`, `${type} free`]);

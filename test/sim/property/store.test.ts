@@ -370,7 +370,7 @@ describe("the store against its model", () => {
           : command,
       ),
     ],
-  ])("twin: %s, and the model notices", async (_, distorted) => {
+  ])("mutant: %s, and the model notices", async (_, distorted) => {
     const check = await detailsOf(
       fc.property(run, (drawn) => {
         agree(drawn, undefined, distorted);

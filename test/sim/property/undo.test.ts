@@ -73,7 +73,7 @@ test("[J109] a step with undo runs exactly if the run fails and its step has a d
     for (const name of worked) seen.add(flows.step(run, name).state === "done" ? "done" : "interrupted");
     if (worked.size < steps.length) seen.add("nothing to undo");
   });
-  // The twins rely on these runs, so they are the same each time.
+  // The mutants rely on these runs, so they are the same each time.
   await fc.assert(property, { numRuns: 150, seed: 1, endOnFailure: true, ...withErrorInReport });
   expect([...seen].toSorted()).toEqual(["done", "interrupted", "nothing to undo"]);
 });

@@ -1,14 +1,14 @@
 /**
- * `npm run suite -- time`: the scenarios with limit and result, and the broken twins.
+ * `npm run suite -- time`: the scenarios with limit and result, and the mutants.
  * `--seeds N` runs each scenario with N seeds and shows the worst of each figure; `--only TEXT` runs the scenarios whose name
  * begins with it, and nothing else; `--faults` shows only what went wrong.
  */
 import { parseArgs } from "node:util";
-import { checksThatCatch } from "./run-twin.ts";
+import { checksThatCatch } from "./run-mutant.ts";
 import { runScenario } from "./run.ts";
 import type { Result, Fault, Scenario } from "./scenario.ts";
 import { scenarios } from "./scenarios.ts";
-import { twins } from "./twins.ts";
+import { mutants } from "./mutants.ts";
 
 const { values } = parseArgs({
   options: {
@@ -83,20 +83,20 @@ function runScenarios(): readonly Fault[] {
   );
 }
 
-async function showTwins(): Promise<readonly Fault[]> {
-  say("\nBroken twins:\n");
+async function showMutants(): Promise<readonly Fault[]> {
+  say("\nMutants:\n");
   const rows: (readonly string[])[] = [];
   const faults: Fault[] = [];
-  for (const twin of twins) {
-    const caught = await checksThatCatch(twin);
-    rows.push([twin.name, twin.wrong, twin.scenario, caught.join(", ") || "NOTHING"]);
-    if (!caught.includes(twin.check)) faults.push({ check: twin.check, detail: `does not catch ${twin.name}` });
+  for (const mutant of mutants) {
+    const caught = await checksThatCatch(mutant);
+    rows.push([mutant.name, mutant.wrong, mutant.scenario, caught.join(", ") || "NOTHING"]);
+    if (!caught.includes(mutant.check)) faults.push({ check: mutant.check, detail: `does not catch ${mutant.name}` });
   }
-  table(["twin", "its mistake", "scenario", "caught by"], rows);
+  table(["mutant", "its mistake", "scenario", "caught by"], rows);
   return faults;
 }
 
 const faults: Fault[] = [...runScenarios()];
-if (values.only === undefined && !values.faults) faults.push(...(await showTwins()));
+if (values.only === undefined && !values.faults) faults.push(...(await showMutants()));
 for (const { check, detail } of faults) say(`fault: ${check}: ${detail}`);
 process.exitCode = faults.length > 0 ? 1 : 0;

@@ -3,7 +3,7 @@ import { UsageError } from "../../../src/program/errors.ts";
 import { readFlags } from "../../../src/cli/flags.ts";
 import { readPath } from "../../../src/launcher/flags.ts";
 import type { Options } from "./run.ts";
-import { twins } from "./twins.ts";
+import { mutants } from "./mutants.ts";
 
 export const help = `Chaos on a real cluster: region processes killed, stopped, cut off and starved of disk under load, and
 every answer judged.
@@ -15,7 +15,7 @@ every answer judged.
   --clients N        clients of keys and values, besides one bound to each region (6)
   --report FILE      writes the report as JSON, too
   --history FILE     writes all that clients asked and were told, as JSON
-  --twin NAME        ${twins.join(" or ")}: clients that err on purpose; must end in a violation
+  --mutant NAME        ${mutants.join(" or ")}: clients that err on purpose; must end in a violation
   --mode services    instead of the storm: 50 HTTP servers, of which some die while Synod fails in several ways
   --mode greedy      instead of the storm: how long normal clients wait next to greedy ones and a region that hangs
   --mode jobs        the storm with producers and worker processes, which fail too; accounts for every job
@@ -38,12 +38,12 @@ type Mode = (typeof modes)[number];
 
 /** Null: only the help is wanted. */
 export function readCommandLine(args: readonly string[]): CommandLine | null {
-  const flags = ["minutes", "seed", "clients", "report", "history", "twin", "mode"] as const;
+  const flags = ["minutes", "seed", "clients", "report", "history", "mutant", "mode"] as const;
   const { help: wanted, values } = readFlags(flags, args);
   if (wanted) return null;
-  const twin = twins.find((one) => one === values.twin) ?? null;
-  if (values.twin !== undefined && twin === null) {
-    throw new UsageError(`--twin must be ${twins.join(" or ")}, not "${values.twin}"`);
+  const mutant = mutants.find((one) => one === values.mutant) ?? null;
+  if (values.mutant !== undefined && mutant === null) {
+    throw new UsageError(`--mutant must be ${mutants.join(" or ")}, not "${values.mutant}"`);
   }
   const mode = modes.find((one) => one === values.mode) ?? null;
   if (values.mode !== undefined && mode === null) {
@@ -56,7 +56,7 @@ export function readCommandLine(args: readonly string[]): CommandLine | null {
     clients: number("--clients", values.clients, 6, { from: 1, to: 64, whole: true }),
     report: readPath("--report", values.report),
     history: readPath("--history", values.history),
-    twin,
+    mutant,
   };
 }
 

@@ -115,8 +115,8 @@ function summary({ verdict, options, findings }: Result): string {
   );
 }
 
-function commandOf({ minutes, seed, clients, twin }: Options): string {
-  return `npm run chaos -- --minutes ${minutes} --seed ${seed} --clients ${clients}${twin === null ? "" : ` --twin ${twin}`}`;
+function commandOf({ minutes, seed, clients, mutant }: Options): string {
+  return `npm run chaos -- --minutes ${minutes} --seed ${seed} --clients ${clients}${mutant === null ? "" : ` --mutant ${mutant}`}`;
 }
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;

@@ -28,7 +28,7 @@ import { LeaderWatch } from "./leader-watch.ts";
 import { Recording } from "./recording.ts";
 import { settle } from "./settling.ts";
 import { openSite, type RegionOutput, type Site } from "./site.ts";
-import type { Twin } from "./twins.ts";
+import type { Mutant } from "./mutants.ts";
 
 export interface Options {
   readonly seed: number;
@@ -37,7 +37,7 @@ export interface Options {
    * The number of key clients. A run adds one per region, two decision clients, two instances and three lock holders.
    */
   readonly clients: number;
-  readonly twin: Twin | null;
+  readonly mutant: Mutant | null;
   /** Every 30 seconds a region loses its storage, and is replaced. */
   readonly losesStorage?: boolean;
 }
@@ -91,7 +91,7 @@ async function runAt({ cluster, disks, received }: Site, options: Options, asked
   const recording = new Recording();
   const keys = new KeyPool();
   let ending = false;
-  const around: ClientContext = { gateways, recording, keys, twin: options.twin, ending: () => ending };
+  const around: ClientContext = { gateways, recording, keys, mutant: options.mutant, ending: () => ending };
   const watch = new LeaderWatch([...gateways.values()]);
   const clients = gather(options, around).map(async (client) => client.run());
   const surface = { cluster, disks: disks instanceof Disks ? disks : null, leader: () => watch.leader };

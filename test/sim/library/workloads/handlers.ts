@@ -47,7 +47,7 @@ class Handlers implements Workload {
       for (let left = times; left > 0; left -= 1) world.count(what);
     const verdicts = judgeHandlers(this.#seen, stored);
     for (const { check, judged } of verdicts) if (judged > 0) world.count(`judged: ${check}`);
-    // One mistake often breaks several rules, and a twin expects one of them.
+    // One mistake often breaks several rules, and a mutant expects one of them.
     const broken = verdicts.flatMap(({ rule, check, complaints: [first] }) =>
       first === undefined ? [] : `[${rule}] ${check}, but ${first}`,
     );

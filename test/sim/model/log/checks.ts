@@ -1,9 +1,9 @@
-/** Shared tests for models of the log: they check the number of states, the reached landmarks and the twins. */
+/** Shared tests for models of the log: they check the number of states, the reached landmarks and the mutants. */
 import { afterAll, expect, test } from "vitest";
 import { explore } from "../explorer.ts";
 import { logModel } from "./model.ts";
 import { noBudgets, type Budgets } from "./bounds.ts";
-import type { LogTwin } from "./twin.ts";
+import type { LogMutant } from "./mutant.ts";
 
 export interface Pinned {
   readonly title: string;
@@ -32,10 +32,10 @@ export function checkModels(claim: string, models: readonly Pinned[], largeModel
   }
 }
 
-export function checkTwins(model: string, twins: readonly LogTwin[]): void {
+export function checkMutants(model: string, mutants: readonly LogMutant[]): void {
   const table: string[] = [];
-  for (const { name, rule, firstBreaks, run } of twins) {
-    test(`${model} catches the twin that ${name} (${rule})`, () => {
+  for (const { name, rule, firstBreaks, run } of mutants) {
+    test(`${model} catches the mutant that ${name} (${rule})`, () => {
       const { states, violation } = run();
       expect(violation?.invariant).toBe(firstBreaks);
       expect(violation?.trace).not.toEqual([]);

@@ -3,7 +3,7 @@ import type { stepAcceptor } from "../../../../src/paxos/acceptor.ts";
 import type { admit } from "../../../../src/paxos/identity.ts";
 import type { MakeBarriers, MakeLog } from "./machine.ts";
 
-/** The code under test. A broken twin replaces one part. */
+/** The code under test. A mutant replaces one part. */
 export interface Roles {
   readonly admit: typeof admit;
   readonly stepAcceptor: typeof stepAcceptor;

@@ -12,7 +12,7 @@ import { admit } from "../../../../src/paxos/identity.ts";
 import { decisionSubject, type ProtocolRequest } from "../../../../src/paxos/messages.ts";
 import { testMembers, type AcceptorStorage } from "../../../support/memory-acceptor.ts";
 
-/** The functions under test, and the two duties of the shell that a rule depends on. A broken twin replaces one. */
+/** The functions under test, and the two duties of the shell that a rule depends on. A mutant replaces one. */
 export interface Roles {
   readonly admit: typeof admit;
   readonly stepAcceptor: typeof stepAcceptor;

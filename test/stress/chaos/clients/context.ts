@@ -1,7 +1,7 @@
 /** The context and the main loop that all clients of a chaos run share. */
 import type { Random } from "../../../../src/support/random.ts";
 import type { Recording } from "../recording.ts";
-import type { Twin } from "../twins.ts";
+import type { Mutant } from "../mutants.ts";
 import type { KeyPool } from "./key-pool.ts";
 import { pause } from "./pause.ts";
 
@@ -11,7 +11,7 @@ export interface ClientContext {
   readonly recording: Recording;
   readonly keys: KeyPool;
   /** The deliberate mistake of the clients, or null. */
-  readonly twin: Twin | null;
+  readonly mutant: Mutant | null;
   /** True when clients must stop after their current operation. */
   readonly ending: () => boolean;
 }

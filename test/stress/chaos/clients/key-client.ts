@@ -5,7 +5,7 @@
 import { integerBetween, randomIdentity, type Random } from "../../../../src/support/random.ts";
 import type { Condition } from "../../../support/linearizability/key-value-calls.ts";
 import type { ReadCall, WriteOutcome } from "../recording.ts";
-import { claimed } from "../twins.ts";
+import { claimed } from "../mutants.ts";
 import { Choice } from "./choice.ts";
 import { readGroup, readKey, type Level } from "./reading.ts";
 import { keepGoing, type ClientContext } from "./context.ts";
@@ -124,9 +124,9 @@ export class KeyClient {
   }
 
   async #carryOut(write: Write, what: string): Promise<Written> {
-    const { recording, keys, twin } = this.#around;
+    const { recording, keys, mutant } = this.#around;
     const written = await carryOut({ ...this.#around, choice: this.#choice }, write);
-    const told = twin === "lost-acknowledgement" ? claimed(written.told, this.#last) : written.told;
+    const told = mutant === "lost-acknowledgement" ? claimed(written.told, this.#last) : written.told;
     const { operation, key, value, condition } = write;
     recording.writes.push({ ...written, client: this.#name, operation, key, value, condition, told });
     recording.count(what, told.type);
@@ -137,7 +137,7 @@ export class KeyClient {
 
   async #get(level: Level): Promise<void> {
     const { key } = this.#around.keys.draw(this.#random);
-    const mistaken = this.#around.twin === "stale-reads" && level.consistency === "linearizable";
+    const mistaken = this.#around.mutant === "stale-reads" && level.consistency === "linearizable";
     const sent: Level = mistaken ? { consistency: "local", atLeast: null } : level;
     const call = await readKey({ ...this.#around, choice: this.#choice }, this.#name, key, sent);
     this.#keep(`GET ${level.consistency}`, call === null ? null : { ...call, ...level });

@@ -1,9 +1,0 @@
-/**
- * Broken: a promise is sent before it is written, and a crash in between loses the write. Violates D1: the acceptor
- * restarts without a promise that a proposer relies on.
- */
-import { twin } from "./twin.ts";
-
-export const answersBeforePersisting = twin("answers before persisting", "D1", "A1-A3 no promise goes down", {
-  persistsFirst: (request) => request.type === "accept",
-});
