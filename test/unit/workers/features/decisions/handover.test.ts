@@ -15,7 +15,8 @@ it("[P12] a list has the decisions of both sets, also while one region of each i
   await gateway.must("PUT /decisions/new", "x");
   deployment.down.add("weur").add("oc");
   const { json } = await gateway.must("GET /decisions");
-  expect(json["decisions"]).toMatchObject([idAt(0), idAt(1), idAt(2), "new"].map((id) => ({ id })));
+  const inherited = [0, 1, 2].map((at) => ({ id: idAt(at), value: "0123456789abcdef" }));
+  expect(json["decisions"]).toMatchObject([...inherited, { id: "new", value: "x" }]);
 });
 
 it("[P12] a list says why it cannot work during a handover", async () => {

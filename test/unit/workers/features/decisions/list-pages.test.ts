@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import type { RequestContext } from "../../../../../workers/context.ts";
 import { askMajority, shortestPage } from "../../../../../workers/features/decisions/acceptor-set/majority.ts";
-import { Gateway, isOfType } from "../regions/deployment.ts";
-import { decideEach, hanging, idsOf, warmed } from "./observing.ts";
+import { asksForVote, Gateway, isOfType } from "../regions/deployment.ts";
+import { decideEach, hanging, idsOf, warmed, warmGateway } from "./observing.ts";
 
 async function firstPage(gateway: Gateway): Promise<readonly string[]> {
   const { json } = await gateway.must("GET /decisions?limit=1000");
@@ -60,4 +60,27 @@ it("[P12] a page has as many decisions as the client asks for", async () => {
   const groups = ["a", "b", "c", "d", "e", "f"].map((prefix) => idsOf(200, prefix));
   for (const ids of groups) await decideEach(gateway, ids);
   expect(await firstPage(gateway)).toEqual(groups.flat().slice(0, 1000));
+});
+
+it("[C1] [P12] a rival cannot replace a listed value that had only one vote", async () => {
+  const { deployment, gateway } = await warmed();
+  const rival = await warmGateway(deployment, "enam");
+  deployment.fate = (call) => (call.to.region !== "wnam" && asksForVote(call) ? "lost" : 0);
+  await gateway.send("PUT /decisions/d", "lone");
+  // Without reports of gaps, only the list itself can complete the proposal.
+  deployment.fate = (call) => (call.to.region === "weur" || isOfType(call, "missed") ? "lost" : 0);
+  expect((await gateway.must("GET /decisions")).json["decisions"]).toMatchObject([{ id: "d", value: "lone" }]);
+
+  deployment.fate = (call) => (call.to.region === "wnam" || call.by !== "gateway" ? "lost" : 0);
+  expect((await rival.send("PUT /decisions/d", "rival")).json).toMatchObject({ value: "lone" });
+});
+
+it("[P12] a gap at one acceptor does not shorten the page", async () => {
+  const { deployment, gateway } = await warmed();
+  const later = idsOf(200, "b");
+  await decideEach(gateway, later);
+  deployment.fate = (call) => (call.to.region === "wnam" || isOfType(call, "missed") ? "lost" : 0);
+  await decideEach(gateway, ["a"]);
+  deployment.fate = hanging("weur");
+  expect(await firstPage(gateway)).toEqual(["a", ...later]);
 });
