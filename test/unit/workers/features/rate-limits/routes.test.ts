@@ -1,5 +1,6 @@
 /** The routes of rate limits in front of one store. */
 import { describe, expect, it } from "vitest";
+import { limits } from "../../../../../src/support/limits.ts";
 import { charge } from "../../../../../workers/http/permissions/token-limits.ts";
 import { Gateway, rule } from "../../../../support/gateway/permissions.ts";
 
@@ -124,6 +125,27 @@ describe("refusals from memory", () => {
     const take = async (key: string) => (await root.must("POST /limits/a", one, { "idempotency-key": key }))["allowed"];
     expect([await take("first"), await take("second"), await take("first")]).toEqual([true, false, true]);
     expect([await take("second"), await take("third"), store.asked.length]).toEqual([false, false, 3]);
+  });
+
+  it("[K15] spare the retries of only the most recent calls, so that the gateway's memory is bounded", async () => {
+    const { root, store } = new Gateway();
+    const take = async (name: string, key: string) =>
+      root.must(`POST /limits/${name}`, one, { "idempotency-key": key });
+    const retryReachesStore = async (name: string): Promise<boolean> => {
+      const before = store.asked.length;
+      await take(name, name);
+      return store.asked.length > before;
+    };
+    for (const name of ["oldest", "next"]) for (const key of [name, "refused"]) await take(name, key);
+
+    // With the two calls above, these are one too many.
+    const { rememberedNames } = limits.rateLimits;
+    const other = { name: "other", limit: rememberedNames, per: 60 };
+    const calls = Array.from({ length: rememberedNames - 1 }, (_, at) => ({ ...other, idempotencyKey: `key-${at}` }));
+    while (calls.length > 0)
+      await root.must("POST /limits", { calls: calls.splice(0, limits.requests.batchOperations) });
+
+    expect([await retryReachesStore("oldest"), await retryReachesStore("next")]).toEqual([false, true]);
   });
 
   it("[K14] end with a reset through the same gateway, and need the permission", async () => {
