@@ -11,8 +11,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { startCluster, type Cluster } from "../../src/launcher/cluster.ts";
+import { Network } from "../../src/launcher/links/network.ts";
 import { endLaunched, launch, processesNaming, type Launched } from "../support/processes/launched.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "synod-cluster-test-"));
@@ -184,6 +185,24 @@ describe("the links of a cluster", () => {
     cluster.heal();
     await expect.poll(async () => write("wnam", "back")).toBe(true);
   });
+});
+
+it("a cluster's stop runs the remaining steps after one has failed, and every call reports that failure", async () => {
+  const cluster = await startCluster({ dataDir: join(directory, "failed-stop") });
+  const sockets = dirname(cluster.regions[0]?.socketPath ?? "");
+  const failure = new Error("the links do not close");
+  const close = vi.spyOn(Network.prototype, "close").mockImplementation(function (this: Network) {
+    close.mockRestore();
+    this.close();
+    throw failure;
+  });
+  onTestFinished(() => close.mockRestore());
+  expect(existsSync(sockets)).toBe(true);
+
+  const rejected = { status: "rejected", reason: failure };
+  expect(await Promise.allSettled([cluster.stop(), cluster.stop()])).toEqual([rejected, rejected]);
+  // The keeper removes this directory after it has released the lock on the data. That step follows the links.
+  expect(existsSync(sockets)).toBe(false);
 });
 
 describe("npm run cluster", () => {
