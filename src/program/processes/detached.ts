@@ -9,6 +9,9 @@ import { unlessFailed, variablesOf, type ProcessEntry } from "./table.ts";
  */
 export function isDetached({ pid, session }: ProcessEntry, programSession: number | undefined): boolean {
   if (session !== programSession) return true;
+  // A shell may still be preparing the process. It sets the signals first, and then redirects the output. So they are
+  // read in the opposite order, or a plain `command >file &` could show its new output with its old signals.
+  const isRedirected = writesToOwnFile(pid);
   const status = unlessFailed(() => readFileSync(`/proc/${pid}/status`, "latin1"));
   if (status === undefined) return true;
   const has = (field: "SigIgn" | "SigCgt", signal: "SIGHUP" | "SIGQUIT"): boolean => {
@@ -21,7 +24,7 @@ export function isDetached({ pid, session }: ProcessEntry, programSession: numbe
   if (has("SigIgn", "SIGQUIT") && !has("SigCgt", "SIGHUP")) return false;
   // Signals prove nothing here: Node resets them, and many servers handle SIGHUP. So look for `nohup` in the variable
   // `_`, which bash sets, or for redirected output.
-  return /(^|\0)_=[^\0]*\bnohup\0/.test(variablesOf(pid) ?? "") || writesToOwnFile(pid);
+  return /(^|\0)_=[^\0]*\bnohup\0/.test(variablesOf(pid) ?? "") || isRedirected;
 }
 
 function writesToOwnFile(pid: number): boolean {
