@@ -73,6 +73,12 @@ export const examples: Scenarios = {
     await service.stop();
   },
 
+  async "example of a canary"(shell) {
+    // The example above has a service of the same name.
+    const apart = shell.with({ SYNOD_URL: `${shell.env["SYNOD_URL"]}/ns/canary` });
+    await apart.run("node canary.ts", /^ada v1 in a\ngrace v2 in a\nada v1 in b\ngrace v2 in b$/);
+  },
+
   async "HTTP libraries with service.fetch"(shell) {
     const entryPoints = [join(import.meta.dirname, "../../support/http-libraries/callers.ts")];
     buildSync({ entryPoints, bundle: true, format: "esm", outfile: join(shell.directory, "callers.mjs") });
