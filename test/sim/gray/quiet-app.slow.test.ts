@@ -272,6 +272,16 @@ describe.each([2_200, 3_300])("[F11] a start of %i ms", (startMs) => {
     expect(status, "[F11] the status after a slow start").toBe(201);
   });
 
+  // A proposal's first calls stay open (P14). A read's calls time out, so it must repeat its search.
+  it("fails no read of a decision", async () => {
+    const app = await QuietApp.deployed();
+    await app.finish(async () => app.ask(proposal));
+    await app.sleep(() => startMs, app.cluster.objects);
+    const gateway = await checkedGateway(app);
+    const { status } = await app.finish(async () => app.ask({ method: "GET", path: proposal.path }, gateway));
+    expect(status, "[F11] the status after a slow start").toBe(200);
+  });
+
   it("fails no put at a replica that starts sooner, and has not stored the set", async () => {
     const app = await QuietApp.deployed();
     await app.sleep(() => startMs, [...app.cluster.acceptors.values()]);
@@ -282,6 +292,18 @@ describe.each([2_200, 3_300])("[F11] a start of %i ms", (startMs) => {
     const { status } = await app.finish(async () => app.ask(put, gateway));
     expect(status, "[F11] the status after a slow start").toBe(200);
   });
+});
+
+// If the other replicas run, they get copies of the put, and hide a failure of the first one.
+it("[F11] a replica without the set keeps a put after its first search has timed out", async () => {
+  const app = await QuietApp.deployed();
+  await app.sleep(() => 2_600, [...app.cluster.acceptors.values()]);
+  const gateway = await checkedGateway(app, "wnam");
+  app.cluster.replica("wnam").wipe();
+  app.cluster.replica("wnam").hang.sleep(450);
+  for (const other of ["enam", "weur"]) putToSleep(app.cluster.replica(other), 60_000);
+  const { status } = await app.finish(async () => app.ask(put, gateway));
+  expect(status, "[F11] the status after a slow start").toBe(200);
 });
 
 describe.each([1, 2, 3, 4, 5, 6])("with random starts, seed %i", (seed) => {

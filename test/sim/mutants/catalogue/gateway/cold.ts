@@ -115,7 +115,7 @@ export const cold: readonly Mutant[] = [
     name: "searches-for-the-set-once",
     area,
     rule: "F11",
-    wrong: "A proposal fails if the acceptors need more than 2 s to start.",
+    wrong: "A read of a decision fails if the acceptors need more than 2 s to start.",
     file: "workers/features/decisions/acceptor-set/search.ts",
     find: "context.now() >= lastTryAt",
     replace: "true",
