@@ -1,6 +1,7 @@
 /** Tests the retry of a job that waits, and follow-up jobs that have the key of their predecessor. */
 import { describe, expect, test } from "vitest";
 import { jobResultCodec } from "../../../../../src/store/jobs/commands.ts";
+import { logSemantics } from "../../../../../src/store/shared/semantics.ts";
 import { done, failed, Jobs, newJob, type NewParts } from "../../../../support/store/job-driver.ts";
 
 function inBackoff(jobs: Jobs, ...added: readonly NewParts[]): readonly string[] {
@@ -59,6 +60,18 @@ test.each([
   expect([jobs.find(last)?.state, jobs.change("retry", last)]).toEqual([state, left]);
   jobs.tend();
   expect(jobs.find(last)?.state ?? null).toBe(left);
+});
+
+test.each([
+  [logSemantics.grace, true],
+  [logSemantics.jobRows, false],
+])("[L3] under semantics %i, a retried job keeps the token of its last attempt: %s", (semantics, isKept) => {
+  const jobs = new Jobs().upgrade(semantics);
+  const [job = ""] = jobs.add({});
+  const { token } = jobs.claim();
+  jobs.report(job, token, failed({ retry: false }));
+  jobs.change("retry", job);
+  expect(jobs.job(job)).toMatchObject({ state: "waiting", token: isKept ? token : 0 });
 });
 
 describe("a follow-up job with the key of the job that adds it", () => {

@@ -138,6 +138,16 @@ describe("an attempt that is told to stop", () => {
     expect(jobs.job(job).errors.map(({ message }) => message.split(":")[0])).toEqual(["timeout"]);
   });
 
+  test("[L3] before semantics 7, uses no attempt if its worker releases it before the timer has fired", () => {
+    const jobs = new Jobs().upgrade(logSemantics.jobRulesOf040 - 1);
+    jobs.update({ timeoutMs });
+    const [job = ""] = jobs.add({});
+    const { token } = jobs.claim();
+    jobs.now += timeoutMs;
+    jobs.report(job, token, released);
+    expect(jobs.job(job)).toMatchObject({ state: "waiting", attempts: 0, errors: [] });
+  });
+
   test("leaves nothing of a deleted queue when it ends", () => {
     const jobs = new Jobs();
     const [job = ""] = jobs.add({ key: "k" });

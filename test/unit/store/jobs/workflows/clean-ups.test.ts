@@ -93,6 +93,22 @@ test("[J33] [J98] the key of a refunded order outlasts the limit on cancelled ru
   ]);
 });
 
+test.each([
+  [logSemantics.rulesOf0150, "changed"],
+  [logSemantics.rulesOf0160, "unchanged"],
+])(
+  "[J33] [L3] under semantics %i, a start with the key of a run cancelled in its clean-up is %s",
+  (semantics, verdict) => {
+    const flows = new Flows().upgrade(semantics);
+    flows.defineAs0150({ charge: { queue }, refund: { queue, onFailure: true } });
+    const run = flows.start(null, "order");
+    flows.end(flows.tasks()[0], failed({ retry: false }));
+    flows.send({ type: "cancel", ...run });
+    const again = flows.send({ type: "start", workflow, input: "null", group: "", priority: 5, key: "order" });
+    expect(again?.verdict).toBe(verdict);
+  },
+);
+
 test("[J111] a clean-up learns which of the omitted steps were interrupted", () => {
   const flows = new Flows().define({
     whole: { queue, each: "input" },
