@@ -128,7 +128,7 @@ export function fail(run: OpenRun, failedStep: string | null, error: string): vo
 
 /** Ends the run, and cancels its waiting and running jobs in the same command. */
 export function endRun(run: OpenRun, state: Exclude<RunState, "running">, error: string | null): void {
-  if (run.isFailing && hasFollowers(run)) wakeFollowers(run);
+  if (run.isFailing && wakesFollowersAfterCleanUp(run)) wakeFollowers(run);
   for (const step of run.definitions) stopStep(run, step);
   run.change({ state, error, endedAt: run.work.now, wakeAt: null });
   retireOldRuns(run.work, run.name.workflow, state);
@@ -140,7 +140,7 @@ export function endRun(run: OpenRun, state: Exclude<RunState, "running">, error:
 const ignoresInterruptionsInOlderLog = (run: OpenRun): boolean => !run.work.hasRulesOf040;
 
 /** Before 0.16.0, no run waited for the end of another run's clean-up. */
-const hasFollowers = (run: OpenRun): boolean => run.work.hasRulesOf0160;
+const wakesFollowersAfterCleanUp = (run: OpenRun): boolean => run.work.hasRulesOf0160;
 
 const isLogBefore0160 = (run: OpenRun): boolean => !run.work.hasRulesOf0160;
 
