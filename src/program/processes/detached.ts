@@ -1,7 +1,7 @@
 /** Tells which processes have detached from their program on purpose, as a daemon does. */
 import { readFileSync, readlinkSync } from "node:fs";
 import { constants } from "node:os";
-import { unlessFailed, variablesOf, type ProcessEntry } from "./table.ts";
+import { isJustForked, unlessFailed, variablesOf, type ProcessEntry } from "./table.ts";
 
 /**
  * True after `setsid` or `nohup`. Also true if that cannot be found out, because killing a daemon is the worse mistake.
@@ -9,9 +9,8 @@ import { unlessFailed, variablesOf, type ProcessEntry } from "./table.ts";
  */
 export function isDetached({ pid, session }: ProcessEntry, programSession: number | undefined): boolean {
   if (session !== programSession) return true;
-  // A shell may still be preparing the process. It sets the signals first, and then redirects the output. So they are
-  // read in the opposite order, or a plain `command >file &` could show its new output with its old signals.
-  const isRedirected = writesToOwnFile(pid);
+  // A shell sets the signals of `command &` between `fork` and `exec`. So this is read before them.
+  const mayLackSignals = isJustForked(pid);
   const status = unlessFailed(() => readFileSync(`/proc/${pid}/status`, "latin1"));
   if (status === undefined) return true;
   const has = (field: "SigIgn" | "SigCgt", signal: "SIGHUP" | "SIGQUIT"): boolean => {
@@ -22,9 +21,11 @@ export function isDetached({ pid, session }: ProcessEntry, programSession: numbe
   // A shell's `&` makes a process ignore SIGQUIT. If it still does, it has not reset its signals. It would then still
   // ignore SIGHUP after `nohup`, so it was not started with `nohup`.
   if (has("SigIgn", "SIGQUIT") && !has("SigCgt", "SIGHUP")) return false;
+  // It is too early to tell. The process stays in the tree, and the next listing asks again.
+  if (mayLackSignals) return false;
   // Signals prove nothing here: Node resets them, and many servers handle SIGHUP. So look for `nohup` in the variable
   // `_`, which bash sets, or for redirected output.
-  return /(^|\0)_=[^\0]*\bnohup\0/.test(variablesOf(pid) ?? "") || isRedirected;
+  return /(^|\0)_=[^\0]*\bnohup\0/.test(variablesOf(pid) ?? "") || writesToOwnFile(pid);
 }
 
 function writesToOwnFile(pid: number): boolean {

@@ -14,6 +14,8 @@ export interface ProcessEntry {
 const hasProc = existsSync("/proc/self/stat");
 /** The most passes over `/proc` in one listing, so that it ends even if new processes keep starting. */
 const maxPasses = 10;
+/** The kernel's flag `PF_FORKNOEXEC`: the process has not called `exec` since its `fork`. */
+const forkedWithoutExec = 0x40;
 
 /** @returns undefined if processes cannot be listed, as on Windows or with too many open files. */
 export const runningProcesses = (): readonly ProcessEntry[] | undefined => (hasProc ? fromProc() : fromPs());
@@ -79,6 +81,7 @@ function statOf(pid: number | string) {
     session: field(6),
     startedAt: field(22),
     isInForeground: field(5) === field(8),
+    isJustForked: (field(9) & forkedWithoutExec) !== 0 && fields[0] !== "S",
     // Running means several threads (field 20), or no zombie and some memory (field 23). Kernel threads have no memory.
     // A process whose first thread has ended looks like a zombie, although its other threads run.
     isRunning: field(20) > 1 || (fields[0] !== "Z" && field(23) > 0),
@@ -99,6 +102,9 @@ export function describeProcess(pid: number): string {
 
 /** Whether the terminal sends Ctrl-C to the group of this process. True if that cannot be read. */
 export const isInForeground = (): boolean => statOf("self")?.isInForeground ?? true;
+
+/** True if the process has not called `exec`, and does not sleep, as a server that has forked itself mostly does. */
+export const isJustForked = (pid: number): boolean => statOf(pid)?.isJustForked ?? false;
 
 /** The environment with which a process started. Undefined if it cannot be read, as for another user's process. */
 export const variablesOf = (pid: number): string | undefined =>

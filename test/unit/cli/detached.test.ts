@@ -1,21 +1,33 @@
 /** Whether a process counts as a daemon while its shell still prepares it. The tests supply the files of `/proc`. */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { isDetached } from "../../../src/program/processes/detached.ts";
 
-const entry = { pid: 4711, parent: 1, session: 4700, startedAt: 1 };
+interface State {
+  readonly state: "R" | "S";
+  readonly hasCalledExec: boolean;
+  /** A mask, in which SIGINT and SIGQUIT are 06. */
+  readonly ignored: string;
+  readonly output: string;
+}
 
-/** The process of `sleep 9 >log &` ignores SIGINT and SIGQUIT, and redirects its output, after so many reads. */
-function isDetachedIfPreparedAfter(reads: number): boolean {
+const entry = { pid: 4711, parent: 1, session: 4700, startedAt: 1 };
+const forked: State = { state: "R", hasCalledExec: false, ignored: "00", output: "pipe:[1]" };
+const prepared: State = { state: "S", hasCalledExec: true, ignored: "06", output: "/log" };
+
+/** The process has the state `before` for so many reads of its files, and then `after`. */
+function isDetachedWith(before: State, reads = Infinity, after = before): boolean {
   let done = 0;
-  const isPrepared = (): boolean => (done += 1) > reads;
-  const read = vi
-    .spyOn(fs, "readFileSync")
-    .mockImplementation((path) => (path === "/proc/4711/status" ? `SigIgn:\t${isPrepared() ? "06" : "00"}\n` : ""));
+  const next = (): State => ((done += 1) > reads ? after : before);
+  const read = vi.spyOn(fs, "readFileSync").mockImplementation((path) => {
+    const { state, hasCalledExec, ignored } = next();
+    if (path === "/proc/4711/stat") return `4711 (sh) ${state} 1 4700 4700 0 -1 ${hasCalledExec ? 0 : 64}`;
+    return path === "/proc/4711/status" ? `SigIgn:\t${ignored}\n` : "";
+  });
   const link = vi
     .spyOn(fs, "readlinkSync")
-    .mockImplementation((path) => (path === "/proc/4711/fd/1" && isPrepared() ? "/log" : "pipe:[1]"));
+    .mockImplementation((path) => (path === "/proc/4711/fd/1" ? next().output : "pipe:[1]"));
   syncBuiltinESMExports();
   try {
     return isDetached(entry, entry.session);
@@ -26,6 +38,17 @@ function isDetachedIfPreparedAfter(reads: number): boolean {
   }
 }
 
-it.each([0, 1, 2])("a background process is no daemon if its shell prepares it after %i reads", (reads) => {
-  expect(isDetachedIfPreparedAfter(reads)).toBe(false);
+describe.runIf(process.platform === "linux")("a process that writes to a file", () => {
+  it.each([0, 1, 2, 3, 4])("is no daemon if its shell prepares it after %i reads", (reads) => {
+    expect(isDetachedWith(forked, reads, prepared), "sleep 9 >log &").toBe(false);
+    expect(isDetachedWith({ ...forked, output: "/log" }, reads, prepared), "exec >log; sleep 9 &").toBe(false);
+  });
+
+  it.each<[string, State]>([
+    ["is busy, and has reset its signals", { ...prepared, state: "R", ignored: "00" }],
+    ["has forked itself, and waits", { ...forked, state: "S", output: "/log" }],
+    ["has forked itself, and ignores SIGHUP", { ...forked, ignored: "01", output: "/log" }],
+  ])("is a daemon if it %s", (_, state) => {
+    expect(isDetachedWith(state)).toBe(true);
+  });
 });
