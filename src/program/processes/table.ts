@@ -81,7 +81,8 @@ function statOf(pid: number | string) {
     session: field(6),
     startedAt: field(22),
     isInForeground: field(5) === field(8),
-    isJustForked: (field(9) & forkedWithoutExec) !== 0 && fields[0] !== "S",
+    // Fields 14 and 15 are the processor time, in clock ticks.
+    isJustForked: (field(9) & forkedWithoutExec) !== 0 && fields[0] !== "S" && field(14) + field(15) < 2,
     // Running means several threads (field 20), or no zombie and some memory (field 23). Kernel threads have no memory.
     // A process whose first thread has ended looks like a zombie, although its other threads run.
     isRunning: field(20) > 1 || (fields[0] !== "Z" && field(23) > 0),
@@ -103,7 +104,7 @@ export function describeProcess(pid: number): string {
 /** Whether the terminal sends Ctrl-C to the group of this process. True if that cannot be read. */
 export const isInForeground = (): boolean => statOf("self")?.isInForeground ?? true;
 
-/** True if the process has not called `exec`, and does not sleep, as a server that has forked itself mostly does. */
+/** True if the process has hardly run since its `fork`. A server that has forked itself soon sleeps or works. */
 export const isJustForked = (pid: number): boolean => statOf(pid)?.isJustForked ?? false;
 
 /** The environment with which a process started. Undefined if it cannot be read, as for another user's process. */

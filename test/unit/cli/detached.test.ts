@@ -10,6 +10,7 @@ interface State {
   /** A mask, in which SIGINT and SIGQUIT are 06. */
   readonly ignored: string;
   readonly output: string;
+  readonly ticks?: number;
 }
 
 const entry = { pid: 4711, parent: 1, session: 4700, startedAt: 1 };
@@ -21,8 +22,9 @@ function isDetachedWith(before: State, reads = Infinity, after = before): boolea
   let done = 0;
   const next = (): State => ((done += 1) > reads ? after : before);
   const read = vi.spyOn(fs, "readFileSync").mockImplementation((path) => {
-    const { state, hasCalledExec, ignored } = next();
-    if (path === "/proc/4711/stat") return `4711 (sh) ${state} 1 4700 4700 0 -1 ${hasCalledExec ? 0 : 64}`;
+    const { state, hasCalledExec, ignored, ticks = 0 } = next();
+    if (path === "/proc/4711/stat")
+      return `4711 (sh) ${state} 1 4700 4700 0 -1 ${hasCalledExec ? 0 : 64} 0 0 0 0 ${ticks} 0`;
     return path === "/proc/4711/status" ? `SigIgn:\t${ignored}\n` : "";
   });
   const link = vi
@@ -47,6 +49,7 @@ describe.runIf(process.platform === "linux")("a process that writes to a file", 
   it.each<[string, State]>([
     ["is busy, and has reset its signals", { ...prepared, state: "R", ignored: "00" }],
     ["has forked itself, and waits", { ...forked, state: "S", output: "/log" }],
+    ["has forked itself, and works", { ...forked, output: "/log", ticks: 2 }],
     ["has forked itself, and ignores SIGHUP", { ...forked, ignored: "01", output: "/log" }],
   ])("is a daemon if it %s", (_, state) => {
     expect(isDetachedWith(state)).toBe(true);
